@@ -19,7 +19,7 @@ struct kafka_backlog {
     size_t first;
     size_t count;
     bool allows_delay;
-    bool has_unlinked[2]; /* it has processed an unlinked name, or ID */
+    bool has_unlinked[2]; /* whether it has processed an unlinked name [0] or ID [1] */
 };
 
 static const struct kafka_partition *pin(const struct kafka_partition *partition)
@@ -114,7 +114,10 @@ void kafka_backlog_add(struct kafka_backlog *backlog, const void *input)
     memcpy(backlog->inputs + index * backlog->input_size, input, backlog->input_size);
 }
 
-/* One form alone needs no link: its state is found through the link later. */
+/*
+ * Returns whether to hold back the oldest input until its topic's ID and name are linked. That is needed only if both
+ * unlinked forms occur, because state under one form is found through the link later.
+ */
 static bool should_wait(const struct kafka_backlog *backlog, const nstime_t *now)
 {
     const struct kafka_topic *topic = unlinked_topic(oldest(backlog));
@@ -141,7 +144,7 @@ uint32_t kafka_backlogs_count_late_names(const struct kafka_history *history)
     for (const void *each = NULL; backlog != NULL && (each = kafka_lru_next(backlog->unlinked, each)) != NULL;) {
         const struct kafka_topic *topic = kafka_lru_key(each)->object;
         const struct kafka_key name = {.object = kafka_topic_named(topic)};
-        /* A topic that is listed in both forms counts once. */
+        /* Count a topic once, even if the set has both its ID and its name. */
         if (is_linked(topic) && (!topic->ref.is_id || kafka_lru_find(backlog->unlinked, &name) == NULL)) {
             count++;
         }

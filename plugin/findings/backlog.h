@@ -15,17 +15,17 @@
 struct kafka_occurrence {
     struct kafka_frame_time at;
     const struct kafka_partition *partition; /* for keys: a name is replaced by the ID that it had then; may be NULL */
-    const struct kafka_partition *wire;      /* the same, in the form that the message uses */
+    const struct kafka_partition *wire;      /* the partition in the form that the message uses */
     const struct kafka_client *client;
     const struct kafka_connection *connection;
     const struct kafka_exchange *exchange;
 };
 
-/* `partition` may be NULL. */
+/* Returns the occurrence of a message. `partition` may be NULL. */
 struct kafka_occurrence kafka_occurrence_in(const struct kafka_decoded *message,
                                             const struct kafka_partition *partition);
 
-/* The event must have a sender. */
+/* Returns the occurrence of an event, which must have a sender. */
 struct kafka_occurrence kafka_occurrence_of(const struct kafka_event *event);
 
 /* Processes an input. The model and the connections may be ahead of it, so the input must carry whatever changes. */

@@ -22,20 +22,20 @@
 struct kafka_detector {
     /* Returns the state that the hooks receive, allocated in history->scope. */
     void *(*create)(struct kafka_history *history);
-    /* Each event of the model, as the trackers publish it. */
+    /* Receives each event of the model, as the trackers publish it. */
     void (*on_event)(void *state, const struct kafka_event *event);
-    /* Each nonzero error code of a response. */
+    /* Receives each nonzero error code of a response. */
     void (*on_error)(void *state, const struct kafka_decoded *message, const struct kafka_response_error *error);
-    /* Each request and matched response. Never called for a log file. */
+    /* Receives each request and matched response. Never called for a log file. */
     void (*on_message)(void *state, const struct kafka_decoded *message);
-    /* Each record set, even an empty one. Its partition has a topic, except in a log file. */
+    /* Receives each record set, even an empty one. Its partition has a topic, except in a log file. */
     void (*on_set)(void *state, const struct kafka_decoded *message, const struct kafka_record_set *set);
-    /* Each entry (batch) of that set. Returns whether to read its records, which is costly but shared by detectors. */
+    /* Receives each entry (batch) of a set. Returns whether to read its records, a cost that detectors share. */
     bool (*on_entry)(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries);
-    /* Each data record of an entry for which on_entry returned true. */
+    /* Receives each data record of an entry for which on_entry returned true. */
     void (*on_record)(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries,
                       const struct kafka_data_record *record);
-    /* Each entry again, when entries->result is final. */
+    /* Receives each entry a second time, when entries->result is final. */
     void (*on_entry_end)(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries);
     /* Adds the findings that follow from the state and the history so far. May be called at any time, repeatedly. */
     void (*report)(const void *state, struct kafka_finding_report *report);

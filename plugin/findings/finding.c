@@ -33,7 +33,7 @@ void kafka_evidence_add(struct kafka_evidence *evidence, const struct kafka_fram
 
 void kafka_evidence_merge(struct kafka_evidence *evidence, const struct kafka_evidence *other)
 {
-    /* A period may last beyond its last frame. */
+    /* Keep the later end time separately, because a period may last beyond its last frame. */
     const nstime_t end = evidence->last.frame != 0 && nstime_cmp(&evidence->last.time, &other->last.time) > 0
                              ? evidence->last.time
                              : other->last.time;

@@ -40,11 +40,11 @@ int64_t kafka_evidence_duration(const struct kafka_evidence *evidence);
 struct kafka_finding {
     enum kafka_finding_kind kind;
     enum kafka_finding_severity severity; /* initially that of the kind */
-    enum kafka_advice_id advice;          /* likewise */
+    enum kafka_advice_id advice;          /* initially that of the kind */
     int16_t error;                        /* the error code concerned, or 0 */
     bool is_topic_inferred; /* the finding relies on an inferred name, even if its client did not use that */
     uint32_t end_frame;     /* first packet from the broker after an outage, or 0 */
-    bool is_ongoing;        /* it lasts, although there is no new evidence */
+    bool is_ongoing;        /* the fault continues after its last evidence */
     const char *title;      /* the subject and the harm, without a final period */
     const char *observed;   /* sentences */
     const char *cause;      /* sentences that replace the causes of the advice */

@@ -97,7 +97,7 @@ static bool lacks_value_serials(const struct kafka_data_record *record)
     return is_lacking;
 }
 
-/* In a redacted capture, a key or value can be compared with others only if it has a serial number. */
+/* Passes a record to the detectors, except those that would compare redacted data that lacks a serial number. */
 static void dispatch_record(void *context, const struct kafka_data_record *record)
 {
     const struct dispatch *dispatch = context;
@@ -137,7 +137,10 @@ static void dispatch_entry(struct dispatch *dispatch)
         dispatch->has_serials = history->is_redacted && internal == NULL;
         entries->listener = (struct kafka_record_listener){internal, dispatch_record, dispatch};
     }
-    /* The meter has to read such an entry. A second read would count against the limits of the packet again. */
+    /*
+     * Give an entry that is not dense to the meter first. The meter has to read it, and the detectors share that read,
+     * because a second one would count against the packet's limits again.
+     */
     if (dispatch->is_measured && !is_dense) {
         kafka_meter_add_entry(dispatch->findings->meter, entries);
     }
@@ -179,7 +182,7 @@ static void dispatch_set(struct dispatch *dispatch, const struct kafka_record_se
     }
 }
 
-/* Detectors keep state under an inferred name, so this remembers for which clients a name may stand for an ID. */
+/* Records which clients used a topic ID whose name is unknown or inferred, so that resolve_topic() can flag it. */
 static void track_inference(const struct dispatch *dispatch, const struct kafka_topic *topic)
 {
     const struct kafka_key keys[] = {{.topic = topic}, {.topic = topic, .name = dispatch->message->sender->client->id}};
@@ -234,7 +237,7 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
     if (message->info.body.message == NULL) {
         return;
     }
-    /* A response without its request is only measured. */
+    /* Skip the detectors for a response without its request. It is only measured. */
     struct instance none = {0};
     struct dispatch dispatch = {findings, message->exchange != NULL ? findings->all : &none, message,
                                 .max_items = packet->max_items};

@@ -10,9 +10,9 @@
 
 /* What the detectors have seen. */
 struct kafka_examined {
-    uint64_t messages;                         /* or chunks of a log file */
+    uint64_t messages;                         /* messages, or chunks of a log file */
     uint64_t entries[KAFKA_READ_RESULTS];      /* batches, by result */
-    uint32_t first_frames[KAFKA_READ_RESULTS]; /* of those batches */
+    uint32_t first_frames[KAFKA_READ_RESULTS]; /* frame of the first batch with each result */
     struct kafka_frame_time last;
 };
 
@@ -37,10 +37,10 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
 void kafka_findings_track_log(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                               wmem_array_t *sets, bool is_corrupt);
 
-/* All false gives the complete result for the packets so far. */
+/* Options for a report. With all of them false, it is complete for the packets so far. */
 struct kafka_findings_request {
     bool omits_contents; /* see struct kafka_finding_report */
-    bool keeps_similar;  /* likewise */
+    bool keeps_similar;  /* see struct kafka_finding_report */
     bool is_interim;     /* more packets follow, so what they may change can wait */
 };
 
@@ -48,7 +48,7 @@ struct kafka_findings_request {
 struct kafka_finding_report kafka_findings_report(const struct kafka_findings *findings, wmem_allocator_t *scope,
                                                   struct kafka_findings_request request);
 
-/* Returns a report that has only `events` and `omitted_events`. `scope` owns the result. */
+/* Returns a report that has only `events` and `omitted`. `scope` owns the result. */
 struct kafka_finding_report kafka_findings_timeline(const struct kafka_findings *findings, wmem_allocator_t *scope,
                                                     struct kafka_findings_request request);
 

@@ -1,4 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Folds findings in two steps. First, each finding gets at most one cause, from the first of `rules` that matches: the
+ * two must have the rule's kinds, share what it requires, and be close in time (LEAD, SLACK). explains() has the
+ * exceptions. An effect is listed under the start of its chain of causes. Second, unless the report keeps similar
+ * findings, those with the same fault are merged if they are at most SLACK apart or are effects of the same cause.
+ */
 #include "findings/fold.h"
 
 #include <stdlib.h>
@@ -6,17 +12,17 @@
 
 #include "containers/list.h"
 
-/* An effect may begin this long after the last evidence of its cause. Similar findings may be as far apart. */
+/* An effect may begin this long after the last evidence of its cause. Also the maximum gap for merging findings. */
 #define SLACK (10000 * KAFKA_MILLISECOND)
 
-/* After an outage or a slow poll, a group needs up to a session timeout (45 s by default) to settle. */
+/* Replaces SLACK after an outage or a slow poll: a group needs up to a session timeout (45 s by default) to settle. */
 #define RECOVERY (60000 * KAFKA_MILLISECOND)
 
-/* A fault shows only in the next packet that it affects, so its first evidence may follow that of an effect. */
+/* An effect may begin this long before its cause, because a fault shows only in the next packet that it affects. */
 #define LEAD         (2000 * KAFKA_MILLISECOND)
 #define DELAYED_LEAD (30000 * KAFKA_MILLISECOND)
 
-/* Bounds the time: only this many findings of a kind are tried as causes. */
+/* Only this many findings of a kind are tried as causes, to limit the run time. */
 #define MAX_CAUSES 256
 
 /* What an effect must share with its cause, besides the time. */
@@ -28,7 +34,7 @@ enum {
     OUTAGE = 16,   /* the effect is an error that a missing broker provokes */
     BLOCK = 32,    /* the effect's group waits where the cause blocks consumers */
     TIMEOUT = 64,  /* the effect is REQUEST_TIMED_OUT */
-    HOST = 128,    /* of the client */
+    HOST = 128,    /* the client's host */
     MISSING = 256, /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
     EARLIER = 512, /* the cause began well before the effect */
     STALE = 1024,  /* the cause is the use of an old address, and the effect began with it */
@@ -169,54 +175,68 @@ static bool is_blocked(const struct kafka_finding *cause, const struct kafka_fin
     if (effect->offset < 0) {
         return cause->group == NULL && is_same(cause->client_id, effect->client_id);
     }
-    /* Many clients do not commit past the marker of the previous transaction. */
+    /* Allow a gap of one offset, because many clients do not commit past the marker of the previous transaction. */
     return cause->offset >= effect->offset && cause->offset - effect->offset <= 1;
 }
 
 /* Returns whether an effect continued for so long after its cause had ended that it is a failure of its own. */
 static bool outlasts(const struct kafka_finding *effect, const struct kafka_finding *cause)
 {
-    /* add_effect() extends an outage to cover those of the broker's other listeners. */
+    /* Exempt broker-down, because add_effect() extends an outage to cover those of the broker's other listeners. */
     return !cause->is_ongoing && (kind_bit(cause) & LASTING_FAULTS) == 0 && effect->kind != KAFKA_FINDING_BROKER_DOWN &&
            kafka_time_between(&cause->evidence.last.time, &effect->evidence.last.time) > RECOVERY;
 }
 
-static bool explains(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned required)
+/* Returns the flags of the rule conditions that hold. `lead` is how long before the cause the effect began. */
+static unsigned find_shared(const struct kafka_finding *cause, const struct kafka_finding *effect, int64_t lead)
 {
+    bool is_same_topic = is_same(kafka_finding_topic(cause), kafka_finding_topic(effect));
     bool is_same_partition = cause->partition < 0 || effect->partition < 0 || cause->partition == effect->partition;
     bool is_same_broker = cause->broker >= 0 && effect->broker >= 0 ? cause->broker == effect->broker
                                                                     : is_same(cause->address, effect->address);
     bool is_same_client = is_same(cause->client_id, effect->client_id) &&
                           (cause->host == NULL || effect->host == NULL || is_same(cause->host, effect->host));
+    bool is_cause_earlier = lead < -LEAD;
+    unsigned shared = REVERSED | DELAYED; /* not conditions, so they always match */
+
+    shared |= is_same_topic && is_same_partition ? TOPIC : 0U;
+    shared |= is_same(cause->group, effect->group) ? GROUP : 0U;
+    shared |= is_same_client ? CLIENT : 0U;
+    shared |= is_same_broker ? BROKER : 0U;
+    shared |= is_same(cause->host, effect->host) ? HOST : 0U;
+    shared |= is_blocked(cause, effect) ? BLOCK : 0U;
+    shared |= is_outage_error(effect->error) ? OUTAGE : 0U;
+    shared |= MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U;
+    shared |= effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U;
+    shared |= is_cause_earlier ? EARLIER : 0U;
+    shared |= cause->advice == KAFKA_ADVICE_NAME_RESOLUTION_STALE && !is_cause_earlier ? STALE : 0U;
+    return shared;
+}
+
+static bool explains(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned required)
+{
     bool is_slowed = (kind_bit(cause) & (KIND(THROTTLED) | KIND(OPEN_TRANSACTION))) != 0 &&
                      effect->kind == KAFKA_FINDING_LAG_GROWING;
     int64_t lead = kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time);
     bool recovers_slowly = (kind_bit(cause) & (BROKER_FAULTS | KIND(POLL_INTERVAL))) != 0 && (required & BROKER) == 0;
     int64_t slack = cause->kind == effect->kind ? 0 : recovers_slowly ? RECOVERY : SLACK;
-    unsigned shared =
-        (is_same(kafka_finding_topic(cause), kafka_finding_topic(effect)) && is_same_partition ? TOPIC : 0U) |
-        (is_same(cause->group, effect->group) ? GROUP : 0U) | (is_same_client ? CLIENT : 0U) | REVERSED | DELAYED |
-        (is_same_broker ? BROKER : 0U) | (is_same(cause->host, effect->host) ? HOST : 0U) |
-        (is_blocked(cause, effect) ? BLOCK : 0U) | (is_outage_error(effect->error) ? OUTAGE : 0U) |
-        (MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U) |
-        (effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U) | (lead < -LEAD ? EARLIER : 0U) |
-        (cause->advice == KAFKA_ADVICE_NAME_RESOLUTION_STALE && lead >= -LEAD ? STALE : 0U);
+    unsigned shared = find_shared(cause, effect, lead);
 
     if ((required & NO_COMMIT) != 0) {
         return (shared & GROUP) != 0 && effect->advice == KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED &&
                effect->offset < 0 &&
                (cause->advice == KAFKA_ADVICE_OFFSET_RESET_UNCOMMITTED || cause->advice == KAFKA_ADVICE_RECORDS_REREAD);
     }
-    /* Timing alone does not override a cause that the packets show, and writes with acks=0 may be lost. */
+    /* Do not let timing alone override a cause that the packets show. Never fold a possible loss of acks=0 writes. */
     if ((required == 0 && effect->cause != NULL) || effect->advice == KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO) {
         return false;
     }
-    /* Only a fault of a client or its host can affect several clusters. */
+    /* Reject an effect that outlasts the cause. Only a fault of a client or its host may span clusters. */
     if (outlasts(effect, cause) ||
         ((required & (CLIENT | HOST)) == 0 && kafka_clusters_differ(cause->cluster, effect->cluster))) {
         return false;
     }
-    /* What may be intended does not explain harm, except that a quota or a transaction does hold consumers up. */
+    /* Let a note explain only notes, as it may be intended. A quota or an open transaction may still explain lag. */
     if (cause->severity == KAFKA_FINDING_NOTE && !is_slowed && effect->severity != KAFKA_FINDING_NOTE) {
         return false;
     }
@@ -235,7 +255,7 @@ struct causes {
     const struct node *end;
 };
 
-/* The effect of an effect is listed under the first cause. */
+/* Returns the start of a node's chain of causes, under which all effects in the chain are listed. */
 static const struct node *find_root(const struct node *node)
 {
     while (node->cause != NULL) {
@@ -244,12 +264,21 @@ static const struct node *find_root(const struct node *node)
     return node;
 }
 
+/* Returns the kinds that may explain `effect` under a rule. Its own kind counts only as the rule's sole cause. */
+static uint64_t cause_kinds(const struct rule *rule, const struct kafka_finding *effect)
+{
+    uint64_t own = kind_bit(effect);
+
+    if ((rule->effects & own) == 0) {
+        return 0;
+    }
+    return rule->causes == own ? own : rule->causes & ~own;
+}
+
 static const struct node *find_cause(const struct causes *by_kind, const struct node *effect)
 {
-    uint64_t own = kind_bit(effect->finding);
-
     for (const struct rule *rule = rules; rule < rules + G_N_ELEMENTS(rules); rule++) {
-        uint64_t kinds = (rule->effects & own) == 0 ? 0 : rule->causes == own ? own : rule->causes & ~own;
+        uint64_t kinds = cause_kinds(rule, effect->finding);
         for (const struct causes *causes = by_kind; kinds != 0; causes++, kinds >>= 1) {
             for (const struct node *cause = causes->begin; (kinds & 1) != 0 && cause != causes->end; cause++) {
                 if ((cause < effect || (rule->shared & REVERSED) != 0) &&
@@ -270,7 +299,7 @@ static int compare_frames(const void *one, const void *other)
     return (a > b) - (a < b);
 }
 
-/* Among the listeners of a broker that is down, one with a known ID becomes the cause. */
+/* Returns whether an outage lacks a broker ID. These sort last, so that an outage with an ID becomes the cause. */
 static bool is_unidentified(const struct kafka_finding *finding)
 {
     return finding->kind == KAFKA_FINDING_BROKER_DOWN && finding->broker < 0;
@@ -341,13 +370,13 @@ static int compare_effects(const void *one, const void *other)
     return compare_faults(*(const struct kafka_finding *const *)one, *(const struct kafka_finding *const *)other, true);
 }
 
-/* Returns the count. Encrypted waits count only connections, so they rank last, by their length. */
+/* Returns the rank for merging: the count. Encrypted stalls count only connections, so they rank last, by delay. */
 static int64_t weight_of(const struct kafka_finding *finding)
 {
     return finding->advice == KAFKA_ADVICE_REQUEST_STALLED_ENCRYPTED ? INT64_MIN + finding->delay : finding->count;
 }
 
-/* By severity, then by descending weight. */
+/* Orders findings by severity, then by descending weight. */
 static int compare_weights(const void *one, const void *other)
 {
     const struct kafka_finding *a = *(const struct kafka_finding *const *)one;
@@ -357,7 +386,7 @@ static int compare_weights(const void *one, const void *other)
     return a->severity == b->severity && order != 0 ? order : compare_severities(one, other);
 }
 
-/* Returns the weightiest of `count` findings, which now stands for the others. */
+/* Merges `count` findings into the first one by compare_weights(), and returns that one. */
 static struct kafka_finding *merge(wmem_allocator_t *scope, struct kafka_finding **findings, uint32_t count)
 {
     qsort((void *)findings, count, sizeof(struct kafka_finding *), compare_weights);
@@ -405,11 +434,14 @@ static wmem_array_t *merge_similar(wmem_allocator_t *scope, wmem_array_t *list, 
 
 static void add_effect(wmem_allocator_t *scope, struct kafka_finding *cause, const struct kafka_finding *effect)
 {
-    /* Healthy consumers also lag during a long transaction. */
+    /* Raise the cause to the effect's severity, except for a transaction, during which healthy consumers also lag. */
     if (cause->kind != KAFKA_FINDING_OPEN_TRANSACTION) {
         cause->severity = MIN(cause->severity, effect->severity);
     }
-    /* The period of a stall starts at the last progress, which is just before the fault. */
+    /*
+     * Extend the cause back to the effect's start. Allow LEAD for a consumer stall, whose period starts at the last
+     * progress, just before the fault.
+     */
     if (kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time) >
         (effect->kind == KAFKA_FINDING_CONSUMER_STALLED ? LEAD : 0)) {
         kafka_evidence_add(&cause->evidence, &effect->evidence.first);

@@ -15,7 +15,7 @@ struct kafka_key {
     const struct kafka_connection *connection;
     const char *address; /* of a client's host */
     const char *user;
-    const char *name;   /* any other, such as a client ID or a host name */
+    const char *name;   /* any other string, such as a client ID or a host name */
     const void *object; /* anything else that is compared by pointer, such as a topic whose link is not followed */
     int64_t number;     /* such as an offset, a broker ID or a fingerprint */
     struct kafka_endpoint endpoint;

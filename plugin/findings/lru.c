@@ -23,7 +23,7 @@ struct kafka_lru {
     kafka_lru_destructor *destroy; /* or NULL */
 };
 
-/* A key uses few of its members, so only those that are set are hashed. */
+/* Hashes only the members that are set, because a key uses few of them. */
 static unsigned hash_key(const void *data)
 {
     const struct kafka_key *key = data;
@@ -160,7 +160,7 @@ void *kafka_lru_get(struct kafka_lru *map, const struct kafka_key *key)
     if (entry == NULL) {
         return insert(map, &resolved)->value;
     }
-    /* The value moves from the name to its ID, so that a recreated topic does not inherit it. */
+    /* Move the value from the topic's name to its ID, so that a recreated topic does not inherit it. */
     if (topic != kafka_key_topic(&entry->key) && topic->ref.is_id) {
         wmem_map_remove(map->entries, &entry->key);
         entry->key = resolved;

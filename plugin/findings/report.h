@@ -19,7 +19,7 @@ struct kafka_finding_report {
     wmem_array_t *findings;                        /* struct kafka_finding * */
     const struct kafka_measurements *measurements; /* of all messages; NULL in a timeline */
     wmem_array_t *events;                          /* struct kafka_timeline_event * (timeline.h), or NULL */
-    uint64_t omitted;                              /* findings or events about what several clusters share */
+    uint64_t omitted;                              /* findings or events omitted because they mix clusters */
     uint64_t uncompared_records; /* redacted without serial numbers, and therefore skipped by a detector */
     /* The text must quote neither records, nor brokers' messages or clients' reasons, which may quote records. */
     bool omits_contents;
@@ -104,7 +104,7 @@ struct kafka_sole_topic {
     bool has_several;
 };
 
-/* Ignores NULL. */
+/* Adds the topic of a message. Ignores NULL. */
 void kafka_sole_topic_add(struct kafka_sole_topic *sole, const struct kafka_topic *topic);
 
 /* Returns the topic, or NULL if there is none or, given the names known so far, several. */

@@ -5,7 +5,7 @@
 
 #include "findings/detector.h"
 
-/* Must be zero-initialized. */
+/* The responses counted so far. Must be zero-initialized. */
 struct kafka_tally {
     struct kafka_evidence evidence;
     int64_t count;

@@ -44,8 +44,8 @@ struct kafka_history {
     struct kafka_relay_candidate *relay_candidates;  /* private to relays.c */
     wmem_map_t *request_starts;                      /* frame → struct kafka_request_start; NULL until there is one */
     uint64_t extra_task_partitions;                  /* private to group/assignments.c */
-    wmem_array_t *doubts;                            /* private to doubts.c */
-    uint32_t doubted_count;                          /* likewise */
+    wmem_array_t *unconfirmed;                       /* private to unconfirmed.c */
+    uint32_t first_new_name;                         /* likewise */
     /* The layers above keep their state here, so that it has the same lifetime. */
     wmem_array_t *payload_rules;               /* private to payload/rules.c */
     wmem_map_t *payload_baselines;             /* private to payload/baseline.c */

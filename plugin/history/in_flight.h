@@ -25,7 +25,7 @@ struct kafka_exchange {
     bool needs_leader;         /* of a Fetch request: no follower would serve it */
     bool allows_auto_create;   /* Metadata request that allows automatic topic creation */
     bool is_first_of_version;  /* first request with this API and version on the connection */
-    bool is_suspect;           /* may be misframed, so its correlation ID is not used to resynchronize */
+    bool may_be_misframed;     /* if so, its correlation ID is not used to resynchronize */
     bool is_consecutive;       /* the response to the preceding request was seen, as far as is known */
     bool follows_gap;          /* it has a response, and the capture may lack an earlier request or response */
     bool follows_unseen;       /* the preceding request may predate the capture */
@@ -48,11 +48,11 @@ struct kafka_exchange {
     /* Queue of requests with the same correlation ID, oldest first. The head's `previous` points to the tail. */
     struct kafka_exchange *next;
     struct kafka_exchange *previous;
-    const struct kafka_identity *identity; /* sender of the request, or NULL if unknown */
-    struct kafka_doubt *doubt;             /* about the request (doubts.h), or NULL */
-    struct kafka_exchange_state *state;    /* API-specific state (exchange_state.h), or NULL */
-    const struct kafka_sent_sets *sent;    /* offset counts of a Produce request (produce/request.h), or NULL */
-    struct kafka_acks *acks;               /* stored Produce response (produce/acks.h), or NULL */
+    const struct kafka_identity *identity;   /* sender of the request, or NULL if unknown */
+    struct kafka_confirmation *confirmation; /* of the request (unconfirmed.h), or NULL */
+    struct kafka_exchange_state *state;      /* API-specific state (exchange_state.h), or NULL */
+    const struct kafka_sent_sets *sent;      /* offset counts of a Produce request (produce/request.h), or NULL */
+    struct kafka_acks *acks;                 /* stored Produce response (produce/acks.h), or NULL */
     const struct kafka_partial_response *partial_response; /* NULL unless the response is incomplete */
     /*
      * Response time breakdown; read it with kafka_times_get(). Most responses are at most queued behind another one, so

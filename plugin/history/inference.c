@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Lists the APIs and versions whose schema fits the response (wire/guess.h). If there are at most KAFKA_MAX_GUESSES,
+ * drops those that contradict the versions in the connection's earlier requests, unless that would drop all. The
+ * response is identified if exactly one candidate remains, and is decoded with that candidate's highest version.
+ */
 #include "history/inference.h"
 
 #include <string.h>

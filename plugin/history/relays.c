@@ -1,4 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Stores a fingerprint of the first batch of each Produce request and Fetch response in a table of SLOTS entries. Two
+ * messages with the same fingerprint and partition were relayed if their requests are within MAX_DELAY, and have the
+ * same correlation ID, size and client ID. The connections must take different routes, and must not be known to lead to
+ * different clusters. A Produce request that may be a retry is exempt. The match is withdrawn permanently if the two
+ * legs get different offsets for the same Produce request.
+ */
 #include "history/relays.h"
 
 #include "containers/hash.h"

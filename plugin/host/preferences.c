@@ -47,7 +47,7 @@ static kafka_pref_bool verify_checksums = true;
 static kafka_pref_bool decode_payloads = true;
 static int detect_findings = DETECT_AUTO;
 static bool are_findings_requested;
-static bool are_doubts_requested;
+static bool are_unconfirmed_names_requested;
 static kafka_pref_bool show_passwords;
 static unsigned max_records = DEFAULT_MAX_RECORDS;
 static unsigned max_decompressed_batch = KAFKA_DECOMPRESS_DEFAULT_OUTPUT;
@@ -335,12 +335,12 @@ void kafka_request_findings(void)
     are_findings_requested = true;
 }
 
-bool kafka_wants_doubts(void)
+bool kafka_wants_unconfirmed_names(void)
 {
-    return are_doubts_requested || kafka_has_gui();
+    return are_unconfirmed_names_requested || kafka_has_gui();
 }
 
-void kafka_request_doubts(void)
+void kafka_request_unconfirmed_names(void)
 {
-    are_doubts_requested = true;
+    are_unconfirmed_names_requested = true;
 }

@@ -61,8 +61,9 @@ bool kafka_allows_findings(void);
 bool kafka_wants_findings(void);
 void kafka_request_findings(void);
 
-/* Returns whether a table may have to hide doubtful names (history/doubts.h). In the GUI, tables are opened later. */
-bool kafka_wants_doubts(void);
-void kafka_request_doubts(void);
+/* Returns whether a table may have to hide unconfirmed names (history/unconfirmed.h). In the GUI, tables are opened
+ * later. */
+bool kafka_wants_unconfirmed_names(void);
+void kafka_request_unconfirmed_names(void);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The numbers of a meter, under the names known so far. Counts are -1, and pointers NULL, if they are unknown. */
+/* The results of a meter, under the names known so far. Unknown counts are -1, and unknown pointers are NULL. */
 #ifndef KAFKA_MEASURE_MEASUREMENTS_H
 #define KAFKA_MEASURE_MEASUREMENTS_H
 
@@ -8,16 +8,16 @@
 #include "measure/totals.h"
 #include "model/groups.h"
 
-/* What a row is about. Unused members are zero, and there is no padding. */
+/* Identifies a row. It is compared as bytes, so unused members must be zero, and there must be no padding. */
 struct kafka_row_key {
     const struct kafka_client *client;   /* NULL in a log file */
-    struct kafka_connection *connection; /* inside a meter: stands in for the client if the request is missing */
-    const struct kafka_member *member;   /* inside a meter */
+    struct kafka_connection *connection; /* only inside a meter: replaces the client if the request is missing */
+    const struct kafka_member *member;   /* only inside a meter */
     const struct kafka_group *group;     /* a share group, or the group of a commit */
     const struct kafka_topic *topic;
     int32_t partition;
     int16_t api_key;
-    int16_t role; /* of a sum for a producer or a consumer; private to readout.c */
+    int16_t role; /* producer or consumer; private to readout.c */
 };
 
 /* The range of the values that requests had in one field. */
@@ -44,17 +44,17 @@ struct kafka_activity {
     struct kafka_setting max_wait;         /* milliseconds */
     struct kafka_occurrences lookups;      /* Metadata requests */
     struct kafka_occurrences requests;     /* Produce, Fetch or ShareFetch requests */
-    struct kafka_occurrences commits;      /* that the coordinator accepted */
-    int64_t single_commits;                /* among them, those that advanced by one offset */
+    struct kafka_occurrences commits;      /* commits that the coordinator accepted */
+    int64_t single_commits;                /* commits that advanced by one offset */
     int64_t responses;                     /* to Fetch or ShareFetch requests */
-    int64_t filled;                        /* among them, those with batches of the topic */
+    int64_t filled;                        /* responses with batches of the topic */
     struct kafka_histogram ages;           /* milliseconds from the first timestamp of each record's batch */
     struct kafka_histogram response_times; /* of Produce requests, in nanoseconds */
 
     /* Fetch responses that waited for the minimum bytes, or produced batches that were open for long. */
     struct kafka_occurrences held;
     bool has_advanced;   /* a commit was above the previous one */
-    bool lacks_records;  /* a truncated message may hide some */
+    bool lacks_records;  /* a truncated message may hide records */
     bool lacks_requests; /* a session's topics were not counted: it was too large, or another sender's */
 };
 
@@ -73,11 +73,11 @@ struct kafka_reading {
     bool may_have_skipped; /* `skipped` omits a jump that the capture does not explain */
 };
 
-/* Offsets between a group's commit and the end of the log. */
+/* A group's lag: the number of offsets between its commit and the end of the log. */
 struct kafka_lags {
     int64_t first;  /* at the first offset that it committed or looked up */
-    int64_t latest; /* at the latest */
-    int64_t end;    /* at the end */
+    int64_t latest; /* at the last offset that it committed or looked up */
+    int64_t end;    /* at the end of the capture */
 };
 
 /* The record sets or commits of one client with one API in one partition. */
@@ -90,8 +90,8 @@ struct kafka_partition_row {
     struct kafka_lags lags;
     wmem_array_t *groups;                   /* struct kafka_group * that the client may be consuming for */
     struct kafka_metered_partition *source; /* private */
-    bool has_offsets;                       /* those groups have offsets for the partition */
-    bool is_commit;                         /* it has no record sets */
+    bool has_offsets;                       /* `groups` have committed offsets for the partition */
+    bool is_commit;                         /* the row counts commits instead of record sets */
     bool is_covered;                        /* a row of commits whose consumer has a Fetch row */
     bool is_replication;
 };
@@ -106,27 +106,27 @@ struct kafka_topic_row {
     int64_t partitions;  /* of the topic, according to Metadata */
     int64_t used;        /* partitions in its Produce requests or Fetch responses */
     int64_t top_records; /* in the busiest partition */
-    bool is_idle;        /* it only looked the topic up */
+    bool is_idle;        /* the client only requested the topic's metadata */
 
-    /* Of a producer, in records: */
+    /* Producers only, in records: */
     int64_t failed;
     int64_t unanswered;
     int64_t retried;
 
-    /* Of a consumer: */
+    /* Consumers only: */
     const struct kafka_group *group;
     bool is_group_unknown; /* `group` is NULL, but it may be any of the client's */
-    int64_t members;       /* of the group, when the client was last a member */
-    int64_t assigned;      /* partitions of the topic, at that time */
-    bool is_member;        /* at the end */
+    int64_t members;       /* group size when the client was last a member */
+    int64_t assigned;      /* partitions of the topic in its latest assignment */
+    bool is_member;        /* the client is still a member at the end of the capture */
     int64_t redelivered;
     int64_t skipped;       /* offsets */
     bool may_have_skipped; /* as in struct kafka_reading */
     int64_t fetches;
     int64_t empty_fetches;
     int64_t commits;
-    int64_t held;      /* partitions that it was the last to fetch, commit or be assigned */
-    int64_t start_lag; /* this and the next two are sums over those */
+    int64_t owned;     /* partitions that it was the last to fetch, commit or be assigned */
+    int64_t start_lag; /* start_lag, end_lag and fetch_lag are sums over the partitions that it owns */
     int64_t end_lag;
     int64_t fetch_lag;
     int64_t lag_unknown; /* partitions that are missing from end_lag */
@@ -136,13 +136,13 @@ struct kafka_topic_row {
 struct kafka_client_row {
     struct kafka_row_key key;
     int64_t requests;
-    int64_t without_acks; /* among them, Produce requests with acks=0 */
+    int64_t without_acks; /* Produce requests with acks=0; included in `requests` */
     int64_t responses;
-    int64_t errors;             /* codes, except those that healthy clients receive */
-    int64_t routine;            /* the other codes */
-    int64_t slowest;            /* processing time in nanoseconds; see kafka_times_processing() */
+    int64_t errors;             /* error codes, except routine ones */
+    int64_t routine;            /* error codes that healthy clients also receive */
+    int64_t slowest;            /* longest processing time in nanoseconds; see kafka_times_processing() */
     int16_t slowest_api;        /* valid if `slowest` is positive */
-    int64_t slowest_round_trip; /* likewise; in nanoseconds, or -1 if it is unknown and part of `slowest` */
+    int64_t slowest_round_trip; /* of the slowest request, in nanoseconds; -1 if unknown and part of `slowest` */
     bool slowest_includes_network;
 };
 
@@ -150,12 +150,12 @@ struct kafka_client_row {
 struct kafka_group_row {
     struct kafka_row_key key;
     int64_t members;
-    int64_t idle;                       /* known to have no partitions */
+    int64_t idle;                       /* members known to have no partitions */
     int64_t stable;                     /* nanoseconds since the last rebalance, or since the start */
-    int64_t committing;                 /* among the others, those with an accepted commit in that time */
+    int64_t committing;                 /* non-idle members with an accepted commit during `stable` */
     bool has_left;                      /* it has no members, and the last one left or was evicted */
     uint32_t answered_frame;            /* of the latest response to a member */
-    const struct kafka_member *fullest; /* with the most partitions; NULL if there are no members */
+    const struct kafka_member *fullest; /* the member with the most partitions, or NULL */
 };
 
 /* The consumers of one topic in one group, or one consumer without a group. */
@@ -163,17 +163,17 @@ struct kafka_subscription_row {
     struct kafka_row_key key;
     int64_t records;
     int64_t partitions;  /* in their Fetch responses */
-    int64_t top_records; /* in the busiest of those */
+    int64_t top_records; /* records in the busiest partition */
     int32_t top_partition;
-    int64_t fetch_lag;     /* sum of the known ones, in offsets */
-    int64_t top_fetch_lag; /* the part of `top_partition` */
+    int64_t fetch_lag;     /* sum of the partitions' known fetch lags, in offsets */
+    int64_t top_fetch_lag; /* fetch lag of `top_partition` */
     int64_t written;       /* partitions of the topic with acknowledged writes */
-    int64_t read;          /* among them, those that they fetched, committed or were assigned */
+    int64_t read;          /* written partitions that the consumers fetched, committed or were assigned */
     int64_t commits;
     int64_t single_commits;
 };
 
-/* The lists hold pointers; iterate with KAFKA_FOR_EACH. */
+/* All results. The lists hold pointers; iterate with KAFKA_FOR_EACH. */
 struct kafka_measurements {
     wmem_array_t *partitions;    /* struct kafka_partition_row, in the order of their first messages */
     wmem_array_t *producers;     /* struct kafka_topic_row, busiest first */

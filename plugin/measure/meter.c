@@ -1,4 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Counts requests by client, API and topic, and record sets and commits also by partition. readout.c merges the rows.
+ * Three values are inferred:
+ * - A record is redelivered if its delivery count exceeds 1, or if its group (or its client, without a group) has
+ *   already received that offset or a higher one.
+ * - A Fetch response waited for fetch.min.bytes if that exceeds 1, and the response took at least MIN_HOLD and has less
+ *   than twice that many bytes.
+ * - A produced batch lingered if its first record is at least MIN_HOLD old, its last is less than half as old, and the
+ *   client sent no batch to the partition for nearly all of that time.
+ */
 #include "measure/meter.h"
 
 #include "history/errors.h"
@@ -11,10 +21,10 @@
 /* Bounds the time for one incremental Fetch request, which need not list the partitions that it covers. */
 #define MAX_SESSION_PARTITIONS 4096
 
-/* Fewer bytes after the last record set of a message cannot hold another one. */
+/* Minimum bytes that must follow a record set for the message to contain another one. */
 #define MIN_SET_SIZE 26
 
-/* Records that waited this long, in milliseconds, count as held. */
+/* Records that waited this long, in milliseconds, count as delayed. */
 #define MIN_HOLD 1000
 
 struct kafka_meter *kafka_meter_new(wmem_allocator_t *scope, struct kafka_history *history,
@@ -98,7 +108,7 @@ static void count_fetch_request(struct kafka_activity *activity, const struct ka
 {
     const struct kafka_contents *contents = kafka_contents(request);
 
-    /* A request that only closes a share session, or acknowledges records, does not use the client's settings. */
+    /* Skip a request that only closes a share session or acknowledges records: it lacks the client's settings. */
     if (!contents->fetch.has_min_bytes ||
         (request->info.api_key == KAFKA_API_SHARE_FETCH && contents->fetch.epoch < 0)) {
         return;
@@ -154,7 +164,7 @@ static void count_for_topics(struct kafka_meter *meter, const struct kafka_decod
     if (session != NULL && (listed != NULL ? listed->count : 0) < session->partition_count) {
         get_topic(meter, NULL)->activity.lacks_requests = true;
     }
-    /* The session began before the capture, or the request is truncated. */
+    /* Use the unknown topic if none is listed: the session began before the capture, or the message is truncated. */
     if (listed == NULL && kafka_contents(message)->item_count == 0 &&
         (session != NULL ? !session->is_complete : kafka_contents(message)->result != KAFKA_WALK_COMPLETE)) {
         count_for_topic(meter, message, NULL);
@@ -199,7 +209,7 @@ static void count_lookups(struct kafka_meter *meter, const struct kafka_decoded 
     }
 }
 
-/* A Metadata response lists all partitions of one topic after another. */
+/* Records each topic's partition count from a Metadata response, which lists the partitions topic by topic. */
 static void count_partitions(const struct kafka_meter *meter, const struct kafka_decoded *response)
 {
     const struct kafka_contents *contents = kafka_contents(response);
@@ -277,8 +287,8 @@ static void count_offsets(struct kafka_meter *meter, const struct kafka_decoded 
 }
 
 /*
- * Points a row to the highest offset of its client's group. The group or the topic's ID may be learned after the first
- * records, so the offset moves along.
+ * Points row->end to the highest offset that the client's group has received. Carries the offset over if the key
+ * changes, because the group or the topic's ID may become known after the first records.
  */
 static void attach_end(const struct kafka_meter *meter, struct kafka_metered_partition *row)
 {
@@ -296,12 +306,12 @@ static void attach_end(const struct kafka_meter *meter, struct kafka_metered_par
         return;
     }
     row->end = kafka_rows_get(&meter->ends, key);
-    /* The offsets of a topic that was created again may belong to its predecessor. */
+    /* Do not carry offsets between the forms of a recreated topic, because they may belong to its predecessor. */
     bool is_recreated = kafka_topic_predecessor(key.topic) != NULL;
     if (old != NULL && (old->key.topic == key.topic || !is_recreated)) {
         row->end->offset = MAX(row->end->offset, old->offset);
     }
-    /* A member that has stopped fetching leaves its offset under the form that was current then. */
+    /* Include the topic's other forms, because a member that stopped fetching left its offset under an older one. */
     const struct kafka_topic_forms forms = kafka_topic_forms(row->key.topic);
     for (unsigned i = 0; !is_recreated && i < forms.count; i++) {
         key.topic = forms.all[i];
@@ -318,8 +328,7 @@ static void count_for_client(struct kafka_meter *meter, const struct kafka_decod
         meter->client = kafka_rows_get(&meter->clients, (struct kafka_row_key){.client = sender->client});
     }
     struct kafka_metered_client *client = meter->client;
-    /* Update all of the client's rows for its first two groups. After that, a row is updated when its partition is
-     * fetched. */
+    /* Update all of the client's rows for its first two groups. Later, a row is updated only when it is fetched. */
     if (client->group_count < 2 && client->group_count != kafka_list_count(sender->client->groups)) {
         client->group_count = kafka_list_count(sender->client->groups);
         KAFKA_FOR_EACH (struct kafka_metered_partition, row, client->fetched) {
@@ -413,7 +422,7 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
         reading->fetch_lag = set->fetch_lag;
         reading->lag_frame = response->info.at.frame;
     }
-    /* Consumers receive nothing beyond the high watermark, so such offsets were removed from the log. */
+    /* Forget delivered offsets above the high watermark, because they must have been truncated from the log. */
     if (set->high_watermark >= 0 && set->error == 0 && !set->is_replication && !meter->is_late) {
         kafka_offset_set_truncate(&row->delivered, set->high_watermark);
         if (row->end != NULL && row->end->offset > set->high_watermark) {
@@ -426,7 +435,7 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
     }
 }
 
-/* Returns whether the broker took long to collect little more than the minimum bytes, or gave up on that. */
+/* Returns whether the broker waited long for fetch.min.bytes, and then returned less or only a little more. */
 static bool is_held_response(const struct kafka_decoded *response)
 {
     int64_t min_bytes = kafka_exchange_state(response)->fetch.min_bytes;
@@ -557,10 +566,10 @@ void kafka_meter_add_entry(struct kafka_meter *meter, struct kafka_entries *entr
     }
     int64_t age = age_of(meter, created.first);
     kafka_histogram_add(&activity->ages, meter->topics.scope, age, count.records);
-    /* Unlike the histogram, this includes batches that were fetched but not delivered, such as aborted ones. */
+    /* Track the maximum age. Unlike the histogram, it includes undelivered batches, such as aborted ones. */
     row->reading.max_age = row->reading.has_age ? MAX(row->reading.max_age, age) : age;
     row->reading.has_age = true;
-    /* The batch was opened after the previous one had been sent, and its newest record is fresh. */
+    /* Count the batch as lingering if it was opened after the previous one was sent, and its last record is recent. */
     if (row->origin == KAFKA_SET_PRODUCE && age >= MIN_HOLD && age_of(meter, created.last) < age / 2 &&
         row->sent.secs != 0 && kafka_time_between(&row->sent, &meter->now.time) / KAFKA_MILLISECOND >= age - age / 10) {
         occur(&activity->held, &meter->now);

@@ -15,12 +15,13 @@ struct kafka_meter;
 struct kafka_meter *kafka_meter_new(wmem_allocator_t *scope, struct kafka_history *history,
                                     struct kafka_meter_options options);
 
-/* Frees the offsets of `counts_refetched`. Does not access the history. */
+/* Frees the offsets that were stored for the option `counts_refetched`. Does not access the history. */
 void kafka_meter_clear(struct kafka_meter *meter);
 
 /*
- * Call these for each message in capture order, for each of its record sets, and for each entry of the set. Any pass.
- * The second returns whether the entries are needed. The third may read the records, and so change entries->result.
+ * These count a message, each of its record sets, and each entry of a set. Call them in capture order, in any pass.
+ * kafka_meter_add_set() returns whether the entries are needed. kafka_meter_add_entry() may read the records, and so
+ * change entries->result.
  */
 void kafka_meter_add_message(struct kafka_meter *meter, const struct kafka_decoded *message);
 bool kafka_meter_add_set(struct kafka_meter *meter, const struct kafka_decoded *message,

@@ -7,7 +7,7 @@
 
 struct kafka_meter_options {
     bool decompress;       /* read all records, to measure and validate their batches */
-    bool followers;        /* give replication rows of partitions, too */
+    bool followers;        /* also create partition rows for replication traffic */
     bool counts_refetched; /* keep the offsets that each client has received; the meter can then be read only once */
 };
 

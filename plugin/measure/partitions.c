@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Builds the rows of partitions, and the lags of groups. */
+/*
+ * Merges a meter's partition rows under the names known so far, and computes the lag of groups.
+ *
+ * A consumer's row is attributed to those of the client's groups that have an offset for the partition. If there is
+ * exactly one, the lag is the distance from its commit to the high watermark. The lag at the end also includes later
+ * writes that the same broker acknowledged. Lag is unknown for a topic that was recreated or read in several clusters.
+ */
 #include "measure/rows.h"
 
 #include "history/fetch/skips.h"
 #include "model/partitions.h"
 
-/* Under another topic ID, the same offsets are different records. */
+/* Counts the offsets that several parts received as refetched, unless the parts have different topic IDs. */
 static void merge_offsets(struct kafka_partition_row *sum, struct kafka_metered_partition *part)
 {
     struct kafka_metered_partition *first = sum->source;
@@ -81,7 +87,10 @@ static int compare_groups(const void *one, const void *other)
                                (*(const struct kafka_group *const *)other)->id);
 }
 
-/* Sets the client's groups that have an offset for the partition, or else all. Fetch requests do not name them. */
+/*
+ * Sets row->groups. Fetch requests name no group, so this uses the client's groups that have an offset for the
+ * partition, or else all of them.
+ */
 static void find_groups(const struct kafka_meter *meter, wmem_allocator_t *scope, struct kafka_partition_row *row)
 {
     wmem_array_t *all = row->origin == KAFKA_SET_FETCH ? row->key.client->groups : NULL;
@@ -107,13 +116,16 @@ static void find_groups(const struct kafka_meter *meter, wmem_allocator_t *scope
     }
 }
 
-/* A high watermark below the offset is stale. */
+/* Returns end - offset, or -1 if `end` is below the offset and therefore stale. */
 static int64_t distance(int64_t offset, int64_t end)
 {
     return end >= offset ? end - offset : -1;
 }
 
-/* If the topic's name was unknown at the commit, only the model has the high watermark of that time. */
+/*
+ * Returns the lag at the time of a commit, or -1. If the meter had no high watermark then, as when the topic's name was
+ * unknown, uses the model's, or else the meter's first.
+ */
 static int64_t lag_at(const struct kafka_meter *meter, const struct kafka_commit *commit,
                       const struct kafka_metered_log *log)
 {
@@ -133,12 +145,15 @@ struct kafka_lags kafka_meter_find_lags(const struct kafka_meter *meter, const s
     const struct kafka_metered_log *log = key.topic != NULL ? kafka_meter_find_log(meter, partition) : NULL;
     const struct kafka_metered_commits commits = kafka_meter_find_commits(meter, key.group, partition);
 
-    /* The offsets of a topic that was created again may belong to either. */
+    /* Report the lags as unknown if an offset is missing, or may belong to another cluster or a deleted topic. */
     if (log == NULL || commits.latest.committed.frame == 0 || kafka_meter_mixes(meter, key.topic) ||
         kafka_topic_predecessor(kafka_topic_resolve(key.topic)) != NULL) {
         return (struct kafka_lags){-1, -1, -1};
     }
-    /* A consumer that has stopped fetching learns no new high watermark. Another broker may be in another cluster. */
+    /*
+     * Extend the log to the highest acknowledged write, because a consumer that stopped fetching sees no new high
+     * watermark. Require the same broker, because another one may be in a different cluster.
+     */
     const struct kafka_written_end *write = kafka_rows_find(written, kafka_partition_key(partition, NULL));
     bool has_write = write != NULL && kafka_peers_equal(&write->connection->broker, &log->source->broker);
     return (struct kafka_lags){
@@ -157,7 +172,10 @@ static void add_write(const struct kafka_rows *written, const struct kafka_parti
     }
 }
 
-/* In a transaction, a producer commits for the consumer. `fetched` is a set of groups and partitions. */
+/*
+ * Returns whether a row of commits has a matching Fetch row. A transactional commit comes from a producer, so it is
+ * matched by group instead of by client, in `fetched`: a set of groups and partitions.
+ */
 static bool is_covered(const struct kafka_rows *rows, const struct kafka_rows *fetched, struct kafka_row_key key)
 {
     if (key.api_key == KAFKA_API_TXN_OFFSET_COMMIT) {

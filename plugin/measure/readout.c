@@ -1,5 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Builds the rows of producers, consumers, clients and groups. */
+/*
+ * Turns a meter's raw counts into rows of producers, consumers, groups and subscriptions.
+ *
+ * The meter counts under the names that each message uses, so one consumer may be spread over fetches by topic ID,
+ * commits by topic name, and responses without a request. Fetch requests also name no group. kafka_meter_read()
+ * combines these parts with what is known by now:
+ * 1. It sums the requests and the partition rows (partitions.c) by client, topic and role, omitting replication
+ *    (add_requests, add_partition).
+ * 2. It counts each group's members, and adds the topics that they subscribe to or are assigned (add_members).
+ * 3. It adds idle rows for the topics that a client only requested in Metadata (add_lookups).
+ * 4. It picks each consumer's group: the one that offsets or membership show for the topic, or else the client's only
+ *    group (choose_group).
+ * 5. It gives each partition one owner per group, so that its lag counts once. That is the active member to which it
+ *    is assigned, or else the last consumer to fetch, commit or be assigned it (set_owner, add_lags).
+ * 6. It sets a count to -1 (unknown) if the capture may show only a part of it, for example because of truncation, a
+ *    missing direction, or a topic ID that was never linked to its name. It then sorts the rows (list_rows).
+ * 7. It sums the consumers by group and topic (list_subscriptions).
+ */
 #include "measure/measurements.h"
 
 #include "measure/rows.h"
@@ -12,36 +29,36 @@ struct topic_sum {
     bool has_several_groups;
     bool is_shared;        /* a partition was read on alternating connections */
     bool has_reconnected;  /* a partition was read on several connections */
-    int64_t known_lags[3]; /* terms in start_lag, end_lag and fetch_lag */
+    int64_t known_lags[3]; /* number of partitions counted in start_lag, end_lag and fetch_lag */
 };
 
 /* What is known about a client across its topics, in one role. */
 struct client_sum {
     struct kafka_row_key key;
     bool is_active;         /* it has done more than look topics up */
-    bool has_named_row;     /* one with a topic */
+    bool has_named_row;     /* it has a row whose topic is not NULL */
     bool has_unnamed_fetch; /* it fetches a topic whose name is unknown */
     bool has_stray_commit;  /* it commits a topic that it was not seen to fetch */
     bool has_group_topic;   /* a topic is known to belong to one of its groups */
     bool lacks_records;
     bool lacks_requests;
-    uint32_t members; /* including former ones */
+    uint32_t members; /* its group members, including former ones */
 };
 
 /* The members of one client in one group. */
 struct membership {
     struct kafka_row_key key;
-    const struct kafka_member *latest; /* an active one, if there is any */
+    const struct kafka_member *latest; /* the member that was answered last, preferring active ones */
     bool lacks_assignment;
 };
 
-/* The consumer that was the last to fetch, commit or hold a partition of a group. */
-struct holder {
+/* The consumer that was the last to fetch, commit or be assigned a partition of a group. */
+struct owner {
     struct kafka_row_key key;
     struct topic_sum *sum;
     uint32_t frame;
     int64_t fetch_lag;
-    int64_t records; /* that all of its consumers have fetched */
+    int64_t records; /* records fetched by all consumers of the partition */
     bool is_fetched;
 };
 
@@ -51,7 +68,7 @@ struct builder {
     struct kafka_rows sums;        /* struct topic_sum, by client, topic and role */
     struct kafka_rows clients;     /* struct client_sum, by client and role */
     struct kafka_rows memberships; /* by client and group */
-    struct kafka_rows holders;     /* by partition, and group or client */
+    struct kafka_rows owners;      /* by partition, and group or client */
     struct kafka_rows assigned;    /* set of clients and partitions */
     struct kafka_rows used;        /* set of the clients and topics in requests other than Metadata */
     struct kafka_rows groups;
@@ -70,7 +87,7 @@ static struct topic_sum *find_sum(const struct builder *builder, struct kafka_ro
                            (struct kafka_row_key){.client = key.client, .topic = key.topic, .role = (int16_t)role});
 }
 
-/* `key` is resolved. `form` is its topic as a message has named it. */
+/* Returns the sum for a resolved key, creating it if needed. `form` is the topic as a message named it. */
 static struct topic_sum *get_sum(const struct builder *builder, struct kafka_row_key key, enum role role,
                                  const struct kafka_topic *form)
 {
@@ -128,7 +145,7 @@ static void add_requests(const struct builder *builder, const struct kafka_meter
         return;
     }
     (void)kafka_rows_get(&builder->used, (struct kafka_row_key){.client = key.client, .topic = key.topic});
-    /* In a transaction, a producer commits for a member. */
+    /* Attribute a transactional commit to the member's client instead of the producer that sent it. */
     key.client = key.member != NULL && key.member->client != NULL ? key.member->client : key.client;
     struct topic_sum *sum = get_sum(builder, key, role, part->key.topic);
     struct client_sum *client = get_client(builder, key.client, role);
@@ -216,25 +233,25 @@ static struct topic_sum *get_member_sum(const struct builder *builder, const str
     return sum;
 }
 
-/* Returns the holder of a partition, which is `sum` unless another consumer had it after `frame`. */
-static struct holder *hold(const struct builder *builder, struct topic_sum *sum, const struct kafka_group *group,
-                           int32_t partition, uint32_t frame)
+/* Assigns a partition to `sum` as of `frame`, unless another consumer had it then or later. Returns its owner. */
+static struct owner *set_owner(const struct builder *builder, struct topic_sum *sum, const struct kafka_group *group,
+                               int32_t partition, uint32_t frame)
 {
-    struct holder *holder =
-        kafka_rows_get(&builder->holders, (struct kafka_row_key){.client = group == NULL ? sum->row.key.client : NULL,
-                                                                 .group = group,
-                                                                 .topic = sum->row.key.topic,
-                                                                 .partition = partition});
+    struct owner *owner =
+        kafka_rows_get(&builder->owners, (struct kafka_row_key){.client = group == NULL ? sum->row.key.client : NULL,
+                                                                .group = group,
+                                                                .topic = sum->row.key.topic,
+                                                                .partition = partition});
 
-    if (holder->sum == NULL || frame > holder->frame) {
-        holder->fetch_lag = holder->sum == sum ? holder->fetch_lag : -1;
-        holder->sum = sum;
-        holder->frame = frame;
+    if (owner->sum == NULL || frame > owner->frame) {
+        owner->fetch_lag = owner->sum == sum ? owner->fetch_lag : -1;
+        owner->sum = sum;
+        owner->frame = frame;
     }
-    return holder;
+    return owner;
 }
 
-/* The partitions of a client are those of its active members, or else of the last one. */
+/* Adds a member's topics and partitions to its client. A former member counts only if it is the client's latest. */
 static void add_assignment(const struct builder *builder, const struct kafka_member *member)
 {
     struct membership *membership = get_membership(builder, member->client, member->group);
@@ -259,13 +276,14 @@ static void add_assignment(const struct builder *builder, const struct kafka_mem
         key.partition = assigned->ref.partition;
         sum->row.assigned = MAX(sum->row.assigned, 0) + (kafka_rows_find(&builder->assigned, key) == NULL);
         (void)kafka_rows_get(&builder->assigned, key);
-        (void)hold(builder, sum, member->group, key.partition, member->is_active ? UINT32_MAX : member->answered.frame);
+        (void)set_owner(builder, sum, member->group, key.partition,
+                        member->is_active ? UINT32_MAX : member->answered.frame);
     }
 }
 
 static void add_members(const struct builder *builder)
 {
-    /* The client of a member that is known only from commits is unknown. */
+    /* Skip members that are known only from commits, because their client is unknown. */
     KAFKA_FOR_EACH (const struct kafka_metered_member, row, builder->meter->members.list) {
         if (row->key.member->client != NULL) {
             count_member(builder, row);
@@ -283,7 +301,10 @@ static void add_members(const struct builder *builder)
     }
 }
 
-/* A client that has shown no role is listed in both. */
+/*
+ * Adds the Metadata requests for a topic. If the client did not otherwise use the topic, creates an idle row for each
+ * of its roles, or for both if it has shown none.
+ */
 static void add_lookups(const struct builder *builder, const struct kafka_metered_topic *part)
 {
     static const enum role roles[] = {PRODUCER, CONSUMER};
@@ -309,7 +330,7 @@ static void add_lookups(const struct builder *builder, const struct kafka_metere
     }
 }
 
-/* Without evidence for the topic, it belongs to the client's only group, unless that is known to read others. */
+/* Sets a consumer's group. Without evidence, uses the client's only group, unless that reads other topics. */
 static void choose_group(const struct builder *builder, struct topic_sum *sum)
 {
     struct kafka_topic_row *row = &sum->row;
@@ -332,46 +353,49 @@ static void hold_partition(const struct builder *builder, const struct kafka_par
     struct topic_sum *sum = (part->origin == KAFKA_SET_FETCH || is_share) && !part->is_replication && !part->is_covered
                                 ? find_sum(builder, part->key, CONSUMER)
                                 : NULL;
-    struct holder *holder =
-        sum != NULL ? hold(builder, sum, sum->row.group, part->key.partition, part->reading.frame) : NULL;
+    struct owner *owner =
+        sum != NULL ? set_owner(builder, sum, sum->row.group, part->key.partition, part->reading.frame) : NULL;
 
-    if (holder != NULL && !is_share) {
-        holder->records += kafka_totals_records(&part->totals);
-        holder->is_fetched |= !part->is_commit;
-        holder->fetch_lag = holder->sum == sum ? part->reading.fetch_lag : holder->fetch_lag;
+    if (owner != NULL && !is_share) {
+        owner->records += kafka_totals_records(&part->totals);
+        owner->is_fetched |= !part->is_commit;
+        owner->fetch_lag = owner->sum == sum ? part->reading.fetch_lag : owner->fetch_lag;
     }
 }
 
-/* Returns whether the holder's assignment no longer has the partition. Its new owner commits outside the capture. */
-static bool is_revoked(const struct builder *builder, const struct holder *holder)
+/* Returns whether the owner's assignment no longer has the partition. Its new owner commits outside the capture. */
+static bool is_revoked(const struct builder *builder, const struct owner *owner)
 {
-    const struct kafka_topic_row *row = &holder->sum->row;
+    const struct kafka_topic_row *row = &owner->sum->row;
     const struct membership *membership =
         kafka_rows_find(&builder->memberships, (struct kafka_row_key){.client = row->key.client, .group = row->group});
     const struct client_sum *client = get_client(builder, row->key.client, CONSUMER);
     struct kafka_row_key key = row->key;
 
-    key.partition = holder->key.partition;
-    /* Only the last of several former members has its partitions listed. A topic's other form has its own row. */
+    key.partition = owner->key.partition;
+    /*
+     * Trust the assignment only if it is complete. Of several former members, only the last has its partitions listed,
+     * and an unlinked topic ID has a separate row.
+     */
     return membership != NULL && !membership->lacks_assignment &&
            (membership->latest->is_active || client->members == 1) &&
            (row->assigned > 0 || !client->has_unnamed_fetch) && kafka_rows_find(&builder->assigned, key) == NULL;
 }
 
-static void add_lags(const struct builder *builder, const struct holder *holder)
+static void add_lags(const struct builder *builder, const struct owner *owner)
 {
-    struct kafka_topic_row *row = &holder->sum->row;
-    const struct kafka_lags lags = row->group != NULL && row->group == holder->key.group && !is_revoked(builder, holder)
-                                       ? kafka_meter_find_lags(builder->meter, &builder->written, holder->key)
+    struct kafka_topic_row *row = &owner->sum->row;
+    const struct kafka_lags lags = row->group != NULL && row->group == owner->key.group && !is_revoked(builder, owner)
+                                       ? kafka_meter_find_lags(builder->meter, &builder->written, owner->key)
                                        : (struct kafka_lags){-1, -1, -1};
-    const int64_t terms[] = {lags.first, lags.end, holder->fetch_lag};
+    const int64_t terms[] = {lags.first, lags.end, owner->fetch_lag};
     int64_t *sums[] = {&row->start_lag, &row->end_lag, &row->fetch_lag};
 
     for (size_t i = 0; i < G_N_ELEMENTS(terms); i++) {
-        holder->sum->known_lags[i] += terms[i] >= 0;
+        owner->sum->known_lags[i] += terms[i] >= 0;
         kafka_add_known(sums[i], MAX(terms[i], 0));
     }
-    row->held++;
+    row->owned++;
     row->lag_unknown += lags.end < 0;
 }
 
@@ -399,7 +423,7 @@ static void complete_producer(const struct builder *builder, struct kafka_topic_
     row->failed = row->records < 0 || lacks_acks ? -1 : row->totals.records[KAFKA_STATUS_FAILED];
     row->unanswered = row->records < 0 || lacks_acks ? -1 : row->totals.records[KAFKA_STATUS_UNACKNOWLEDGED];
     row->retried = row->records < 0 || activity->is_idempotent.lowest == 0 ? -1 : row->totals.retried;
-    /* The capture may have only one direction. */
+    /* Report the outcomes as unknown if the client got no response at all: the capture may have only one direction. */
     if (row->unanswered > 0 && client != NULL && client->row.responses == 0) {
         row->records = row->failed = -1;
     }
@@ -413,11 +437,11 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
         kafka_rows_find(&builder->memberships, (struct kafka_row_key){.client = row->key.client, .group = row->group});
     bool is_unnamed = row->key.topic == NULL || row->key.topic->ref.is_id;
     bool is_share = row->group != NULL && row->group->type == KAFKA_GROUP_SHARE;
-    /* Its Fetch requests or its commits may be in the row of the topic's other form, or outside the capture. */
+    /* Check whether its fetches or commits may be in the row of the topic's other form, or outside the capture. */
     bool may_fetch_elsewhere = activity->requests.count == 0 && (client->has_unnamed_fetch || activity->has_advanced);
     bool may_commit_elsewhere = is_unnamed && client->has_stray_commit;
     bool sees_coordinator = row->group != NULL && row->group->type != KAFKA_GROUP_UNKNOWN && !is_share;
-    /* Consumers that share a host and a client ID may each receive every record. */
+    /* Check whether the row may cover several consumers with one host and client ID. Each may receive every record. */
     bool may_be_several = sum->has_several_groups || (sum->is_shared && client->members <= 1) ||
                           (row->group == NULL && sum->has_reconnected);
 
@@ -429,9 +453,9 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
         row->redelivered = -1;
     }
     row->skipped = (row->records < 0 || row->may_have_skipped) && row->skipped == 0 ? -1 : row->skipped;
-    /* The row of the topic's ID may count the same partitions. */
-    if (row->held > 0 && !is_unnamed && row->used == 0 && activity->requests.count == 0 && client->has_unnamed_fetch) {
-        row->held = -1;
+    /* Report the count as unknown, because the row for the topic's ID may include the same partitions. */
+    if (row->owned > 0 && !is_unnamed && row->used == 0 && activity->requests.count == 0 && client->has_unnamed_fetch) {
+        row->owned = -1;
     }
     row->fetches = may_fetch_elsewhere || client->lacks_requests ? -1 : activity->requests.count;
     row->empty_fetches = row->fetches < 0 || row->records < 0 ? -1 : activity->responses - activity->filled;
@@ -501,8 +525,8 @@ static wmem_array_t *list_subscriptions(const struct builder *builder, wmem_arra
         struct kafka_subscription_row *topic = kafka_rows_get(&topics, (struct kafka_row_key){.topic = end->key.topic});
         topic->written++;
     }
-    KAFKA_FOR_EACH (const struct holder, holder, builder->holders.list) {
-        struct kafka_row_key key = holder->key;
+    KAFKA_FOR_EACH (const struct owner, owner, builder->owners.list) {
+        struct kafka_row_key key = owner->key;
         key.partition = 0;
         struct kafka_subscription_row *row = kafka_rows_get(&rows, key);
         const struct kafka_subscription_row *topic =
@@ -510,13 +534,13 @@ static wmem_array_t *list_subscriptions(const struct builder *builder, wmem_arra
         row->written = kafka_topic_is_shared(key.topic, KAFKA_USE_LEADERS) ? -1 : topic->written;
         row->read +=
             kafka_rows_find(&builder->written,
-                            (struct kafka_row_key){.topic = key.topic, .partition = holder->key.partition}) != NULL;
-        row->partitions += holder->is_fetched;
-        row->fetch_lag = kafka_add64(row->fetch_lag, MAX(holder->fetch_lag, 0));
-        if (holder->records > row->top_records) {
-            row->top_partition = holder->key.partition;
-            row->top_records = holder->records;
-            row->top_fetch_lag = MAX(holder->fetch_lag, 0);
+                            (struct kafka_row_key){.topic = key.topic, .partition = owner->key.partition}) != NULL;
+        row->partitions += owner->is_fetched;
+        row->fetch_lag = kafka_add64(row->fetch_lag, MAX(owner->fetch_lag, 0));
+        if (owner->records > row->top_records) {
+            row->top_partition = owner->key.partition;
+            row->top_records = owner->records;
+            row->top_fetch_lag = MAX(owner->fetch_lag, 0);
         }
     }
     KAFKA_FOR_EACH (const struct kafka_topic_row, consumer, consumers) {
@@ -540,7 +564,7 @@ const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *mete
         .sums = kafka_rows_new(scope, sizeof(struct topic_sum)),
         .clients = kafka_rows_new(scope, sizeof(struct client_sum)),
         .memberships = kafka_rows_new(scope, sizeof(struct membership)),
-        .holders = kafka_rows_new(scope, sizeof(struct holder)),
+        .owners = kafka_rows_new(scope, sizeof(struct owner)),
         .assigned = kafka_rows_new(scope, sizeof(struct kafka_row_key)),
         .used = kafka_rows_new(scope, sizeof(struct kafka_row_key)),
         .groups = kafka_rows_new(scope, sizeof(struct kafka_group_row)),
@@ -567,8 +591,8 @@ const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *mete
     KAFKA_FOR_EACH (const struct kafka_partition_row, part, partitions) {
         hold_partition(&builder, part);
     }
-    KAFKA_FOR_EACH (const struct holder, holder, builder.holders.list) {
-        add_lags(&builder, holder);
+    KAFKA_FOR_EACH (const struct owner, owner, builder.owners.list) {
+        add_lags(&builder, owner);
     }
     *result = (struct kafka_measurements){
         .partitions = partitions,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The rows that a meter keeps, in the form in which messages name their subjects. Private to this directory. */
+/* A meter's raw rows, keyed by the topic form (name or ID) that each message uses. Private to this directory. */
 #ifndef KAFKA_MEASURE_ROWS_H
 #define KAFKA_MEASURE_ROWS_H
 
@@ -25,7 +25,7 @@ void *kafka_rows_find(const struct kafka_rows *rows, struct kafka_row_key key);
 /* Returns the value for a key, adding a zeroed one if needed. */
 void *kafka_rows_get(const struct kafka_rows *rows, struct kafka_row_key key);
 
-/* Returns the key of a partition, in the form that it has. `group` may be NULL. */
+/* Returns the key of a partition, without resolving its topic. `group` may be NULL. */
 static inline struct kafka_row_key kafka_partition_key(const struct kafka_partition *partition,
                                                        const struct kafka_group *group)
 {
@@ -38,7 +38,7 @@ struct kafka_sample {
     uint32_t frame;
 };
 
-/* The size of a topic, and the frame that showed it; frame 0 if it is unknown. */
+/* A topic's number of partitions, and the frame that showed it; frame 0 if it is unknown. */
 struct kafka_partition_count {
     int64_t count;
     uint32_t frame;
@@ -49,7 +49,7 @@ struct kafka_metered_log {
     struct kafka_row_key key;
     struct kafka_sample first; /* high watermark */
     struct kafka_sample latest;
-    const struct kafka_connection *source;        /* of the latest */
+    const struct kafka_connection *source;        /* the connection that reported `latest` */
     struct kafka_partition_count partition_count; /* of the topic; only in partition 0 */
 };
 
@@ -76,9 +76,9 @@ struct kafka_delivered_end {
 struct kafka_metered_topic {
     struct kafka_row_key key;
     struct kafka_activity activity;
-    uint64_t counted_message; /* the latest in `activity`; see kafka_meter.messages */
+    uint64_t counted_message; /* number of the latest message in `activity`; see kafka_meter.messages */
     bool is_replication;
-    uint64_t filled_message; /* the latest with records of the topic */
+    uint64_t filled_message; /* number of the latest message with records of the topic */
 };
 
 /* The record sets or commits of a client with one API in one partition. */
@@ -99,9 +99,9 @@ struct kafka_metered_partition {
 struct kafka_metered_client {
     struct kafka_client_row row;
     wmem_array_t *fetched;            /* struct kafka_metered_partition *, or NULL */
-    uint32_t group_count;             /* when the groups of those were last determined */
+    uint32_t group_count;             /* number of the client's groups when all of `fetched` was last updated */
     bool has_producer_id;             /* it has sent InitProducerId */
-    const struct kafka_member *agent; /* for which it last sent TxnOffsetCommit, or NULL */
+    const struct kafka_member *agent; /* the member in its latest TxnOffsetCommit, or NULL */
 };
 
 struct kafka_metered_member {
@@ -120,22 +120,22 @@ struct kafka_meter {
     struct kafka_rows commits;    /* struct kafka_metered_commits */
     struct kafka_rows ends;       /* struct kafka_delivered_end */
     uint64_t messages;
-    int64_t unmatched;   /* responses */
-    const char *cluster; /* label of the responses with partitions */
-    bool lacks_cluster;  /* such a response came from an unknown cluster */
+    int64_t unmatched;   /* responses whose request is missing */
+    const char *cluster; /* cluster label (model/clusters.h) of the responses that list partitions */
+    bool lacks_cluster;  /* a response that lists partitions came from an unknown cluster */
 
-    /* Of the current message and record set. */
+    /* State of the current message and record set: */
     struct kafka_frame_time now;
-    uint64_t examined_message; /* the latest for which `is_held` was determined */
+    uint64_t examined_message; /* the latest message for which `is_held` was determined */
     bool is_late;              /* later responses were counted before the current one, so its offsets may be lower */
     bool is_held;
     struct kafka_row_key sender;
     struct kafka_metered_client *client;
-    struct kafka_metered_topic *topic;   /* the latest that was looked up, or NULL */
+    struct kafka_metered_topic *topic;   /* caches the latest lookup; may be NULL */
     struct kafka_metered_partition *row; /* NULL if the set is ignored */
 };
 
-/* Returns whether the meter may have a topic's offsets from several clusters. A filter can keep it to one. */
+/* Returns whether the meter may have a topic's offsets from several clusters. A filter can limit it to one. */
 bool kafka_meter_mixes(const struct kafka_meter *meter, const struct kafka_topic *topic);
 
 /* Returns the latest high watermarks of a partition under all its forms, or NULL. */
@@ -153,10 +153,10 @@ const struct kafka_group *kafka_meter_find_committer(const struct kafka_meter *m
 /* Returns the key under which a row is presented: that of its client and its topic's name, as far as they are known. */
 struct kafka_row_key kafka_meter_resolve(const struct kafka_meter *meter, struct kafka_row_key key);
 
-/* Returns whether a key stands for responses on a connection that has turned out to be a follower's. */
+/* Returns whether the key is for unmatched responses on a connection that turned out to be a follower's. */
 bool kafka_is_replica_key(struct kafka_row_key key);
 
-/* Returns `form` if it is an ID that stands for `shown`, so that an inferred name is marked; otherwise `shown`. */
+/* Returns the topic to display: `form` if it is an ID, so that an inferred name is marked; otherwise `shown`. */
 const struct kafka_topic *kafka_shown_topic(const struct kafka_topic *shown, const struct kafka_topic *form);
 
 void kafka_setting_merge(struct kafka_setting *sum, struct kafka_setting part);
@@ -169,7 +169,7 @@ struct kafka_written_end {
     const struct kafka_connection *connection;
 };
 
-/* Returns the list of struct kafka_partition_row *, in the scope of `written`, which it fills. */
+/* Returns a list of struct kafka_partition_row * in the scope of `written`. Fills `written` with the ends of writes. */
 wmem_array_t *kafka_meter_read_partitions(const struct kafka_meter *meter, const struct kafka_rows *written);
 
 /* Returns the lags of the group in the partition of a resolved key. */

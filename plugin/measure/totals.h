@@ -49,7 +49,10 @@ void kafka_totals_add_set(struct kafka_totals *totals, const struct kafka_decode
 void kafka_totals_add_entry(struct kafka_totals *totals, struct kafka_entries *entries, bool decompress,
                             kafka_range_cb *callback, void *context);
 
-/* Adds `source`, with the outcomes known so far. Only a sum that was built this way has all produced records. */
+/*
+ * Adds `source` to `sum`, including its pending sets with their outcomes so far. Read produced records only from such a
+ * sum, because the counts of `source` omit the pending sets.
+ */
 void kafka_totals_merge(struct kafka_totals *sum, const struct kafka_history *history,
                         const struct kafka_totals *source);
 

@@ -1,4 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Stores the evidence for the rules in brokers.h as facts. A fact maps a key, such as an advertised host and port, to a
+ * broker. It stops identifying one once two brokers have claimed it. Facts from connections to an endpoint include its
+ * restart count in their key, because another broker may take over the address.
+ *
+ * kafka_broker_of() takes the first applicable fact in the table of look_up() whose cluster does not conflict with the
+ * connection's. The connection's own evidence overrides it if its rule is at least as strong. kafka_peer_update()
+ * caches the result until a fact changes.
+ */
 #include "model/brokers.h"
 
 #include "containers/hash.h"

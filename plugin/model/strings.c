@@ -24,30 +24,31 @@ struct kafka_string *kafka_strings_intern(struct kafka_strings *strings, const c
     }
     size_t size = strlen(text) + 1;
     string = wmem_alloc(strings->scope, sizeof *string + MAX(size, sizeof KAFKA_HIDDEN_NAME));
-    string->is_doubtful = strings->doubts_new && is_quoted && size > 1;
-    string->key = string->is_doubtful ? wmem_strdup(strings->scope, text) : string->text;
+    string->is_unconfirmed = strings->in_unconfirmed_message && is_quoted && size > 1;
+    string->key = string->is_unconfirmed ? wmem_strdup(strings->scope, text) : string->text;
     memcpy(string->text, text, size);
     wmem_map_insert(strings->all, string->key, string);
-    if (string->is_doubtful) {
-        kafka_list_add(&strings->doubted, strings->scope, (const void *)&string, sizeof(struct kafka_string *));
-        strings->doubtful_count++;
+    if (string->is_unconfirmed) {
+        kafka_list_add(&strings->ever_unconfirmed, strings->scope, (const void *)&string,
+                       sizeof(struct kafka_string *));
+        strings->unconfirmed_count++;
     }
     return string;
 }
 
 void kafka_strings_confirm(struct kafka_strings *strings, struct kafka_string *string)
 {
-    if (string != NULL && string->is_doubtful) {
-        string->is_doubtful = false;
-        strings->doubtful_count--;
+    if (string != NULL && string->is_unconfirmed) {
+        string->is_unconfirmed = false;
+        strings->unconfirmed_count--;
     }
 }
 
 void kafka_strings_hide(const struct kafka_strings *strings, bool is_hidden)
 {
-    for (uint32_t i = 0; i < kafka_list_count(strings->doubted); i++) {
-        struct kafka_string *string = *(struct kafka_string **)wmem_array_index(strings->doubted, i);
-        const char *text = is_hidden && string->is_doubtful ? KAFKA_HIDDEN_NAME : string->key;
+    for (uint32_t i = 0; i < kafka_list_count(strings->ever_unconfirmed); i++) {
+        struct kafka_string *string = *(struct kafka_string **)wmem_array_index(strings->ever_unconfirmed, i);
+        const char *text = is_hidden && string->is_unconfirmed ? KAFKA_HIDDEN_NAME : string->key;
         memset(string->text, 0, strlen(string->key));
         memcpy(string->text, text, strlen(text) + 1);
     }

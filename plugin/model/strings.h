@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The interned text of all names in the model. A name that only unconfirmed messages have (history/doubts.h) may be a
- * part of a record. Detectors and tables keep pointers to this text, so hiding it here hides it in all of their output.
+ * The interned text of all names in the model. A name that only unconfirmed messages have (history/unconfirmed.h) may
+ * be a part of a record. Detectors and tables keep pointers to this text, so hiding it here hides it in all of their
+ * output.
  */
 #ifndef KAFKA_MODEL_STRINGS_H
 #define KAFKA_MODEL_STRINGS_H
@@ -15,30 +16,31 @@
 
 struct kafka_string {
     const char *key; /* the text, even while that is hidden */
-    bool is_doubtful;
+    bool is_unconfirmed;
     char text[];
 };
 
 struct kafka_strings {
     wmem_allocator_t *scope;
-    wmem_map_t *all;         /* key → struct kafka_string */
-    wmem_array_t *doubted;   /* struct kafka_string * that have ever been doubtful, or NULL */
-    uint32_t doubtful_count; /* those that still are */
-    bool doubts_new;         /* set while an unconfirmed message is tracked */
+    wmem_map_t *all;                /* key → struct kafka_string */
+    wmem_array_t *ever_unconfirmed; /* struct kafka_string * that have ever been unconfirmed, or NULL */
+    uint32_t unconfirmed_count;     /* those that still are */
+    bool in_unconfirmed_message;    /* set while an unconfirmed message is tracked */
 };
 
 /* Allocates an empty set that lives as long as `scope`. */
 struct kafka_strings *kafka_strings_new(wmem_allocator_t *scope);
 
-/* Returns the entry for a text, adding it if needed. A new one is doubtful if both `doubts_new` and `is_quoted` hold.
+/* Returns the entry for a text, adding it if needed. A new one is unconfirmed if both `in_unconfirmed_message` and
+ * `is_quoted` hold.
  */
 struct kafka_string *kafka_strings_intern(struct kafka_strings *strings, const char *text, bool is_quoted);
 
-/* Ends the doubt about an entry, which may be NULL. */
+/* Confirms an entry, which may be NULL. */
 void kafka_strings_confirm(struct kafka_strings *strings, struct kafka_string *string);
 
-/* Replaces the text of the doubtful names with KAFKA_HIDDEN_NAME, or restores it. That changes its length. Restore it
- * before the next packet. */
+/* Replaces the text of the unconfirmed names with KAFKA_HIDDEN_NAME, or restores it. That changes its length. Restore
+ * it before the next packet. */
 void kafka_strings_hide(const struct kafka_strings *strings, bool is_hidden);
 
 /*

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finds the close of a connection: the first captured FIN, RST or closing TLS alert. If its sender had already
+ * acknowledged the other side's close, that one counts instead. A reset from the broker's address after MIN_IDLE
+ * without data is marked as possibly coming from a middlebox.
+ */
 #include "net/close.h"
 
 /* The shortest idle timeout that is common in load balancers, firewalls and NAT gateways. */
@@ -20,7 +25,7 @@ int64_t kafka_tcp_idle_time(const struct kafka_tcp *tcp)
                : 0;
 }
 
-/* A record that merely has the length of an alert counts only once TCP confirms that the connection ended. */
+/* Uses the flow's TLS alert if it is earlier. An alert inferred from its length needs another close to confirm it. */
 static void keep_alert(struct kafka_close_info *info, const struct kafka_tcp_flow *flow, bool by_client)
 {
     if ((flow->tcp->has_tls_handshake || flow->tcp->has_tls_data) &&
@@ -48,7 +53,7 @@ struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *cl
     keep_alert(&info, broker, false);
     const struct kafka_tcp_flow *other = info.by_client ? broker : client;
     if (info.frame != 0 && other->read_frame > info.frame) {
-        /* The other side's close came first if it had been acknowledged, even though it was captured later. */
+        /* Prefer the other side's close if it had been acknowledged: it came first, although it was captured later. */
         struct kafka_close_info earlier = {.frame = other->read_frame + 1};
         keep_earliest(&earlier, &other->fin, "closed", other == client);
         keep_alert(&earlier, other, other == client);

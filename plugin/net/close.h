@@ -35,9 +35,9 @@ int64_t kafka_tcp_idle_time(const struct kafka_tcp *tcp);
 bool kafka_tcp_is_delivered(const struct kafka_tcp_flow *flow, uint32_t frame);
 
 /*
- * Returns up to when the capture shows the state of a connection: its end, or else the latest packet of the capture.
- * If the capture has paused or dropped packets since the connection's last packet other than an RST, it may have
- * missed more of it, and that packet is used.
+ * Returns the time until which the connection was observed: its close, or else the latest packet of the capture. If the
+ * capture paused or dropped packets after the connection's last packet other than an RST, returns the time of that
+ * packet, because later ones may be missing.
  */
 nstime_t kafka_tcp_observed_until(const struct kafka_tcp_flow *client);
 

@@ -1,4 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Follows the sequence and acknowledgment numbers of each flow (one direction of a connection), and infers:
+ * - Port reuse: a SYN with a new sequence number or after a FIN, or data more than MAX_RETRANSMISSION_DISTANCE before
+ *   the flow's start, begins a new connection.
+ * - The client: the side that sends the SYN, or else the first TLS handshake record or Kafka request.
+ * - Network loss: the first unacknowledged byte is retransmitted after MIN_LOSS_TIME or more, with the window open.
+ * - A late ACK: a burst is acknowledged after KAFKA_TCP_LATE_ACK or more, without a loss or a zero window.
+ * - A capture drop: bytes are acknowledged, but are not in the capture.
+ *
+ * Some captures have ACKs before their data (has_early_acks), so a later segment can retract a drop or a late ACK.
+ */
 #include "net/connections.h"
 
 #include <string.h>
@@ -7,25 +18,28 @@
 #include "wire/guess.h"
 #include "wire/tls.h"
 
-/* The rest of one message can alternate with the peer's pipelined messages, of which there are five by default. */
+/*
+ * Limits the turns in which `head_end` advances. The rest of one message can alternate with the peer's pipelined
+ * messages, of which there are five by default.
+ */
 #define MAX_HEAD_TURNS 12
 
 /* Data this far before the start of a flow exceeds common windows, so it is not a retransmission. */
 #define MAX_RETRANSMISSION_DISTANCE (INT64_C(64) * 1024 * 1024)
 
-/* Linux's default limits for the socket buffers are lower. */
+/* Maximum plausible unacknowledged bytes. This exceeds Linux's default limits for the socket buffers. */
 #define MAX_IN_FLIGHT (INT64_C(16) * 1024 * 1024)
 
-/* A client that is in the middle of a request usually begins another within this many segments. */
+/* Segments of a flow to check for a Kafka request. A client in mid-request usually begins another by then. */
 #define MAX_PROBED_SEGMENTS 8
 
 /* TLS 1.3 disguises alerts and key updates as data records. With Java's padding, they have up to this length. */
 #define MAX_TLS_CONTROL_LENGTH 38
 
-/* A quicker repetition may be due to reordering, duplicate capture or a delayed ACK (40 ms on Linux). */
+/* Minimum wait for a loss. A quicker repeat may be reordering, duplicate capture or a delayed ACK (40 ms on Linux). */
 #define MIN_LOSS_TIME (50 * KAFKA_MILLISECOND)
 
-/* A running consumer sends a heartbeat at least this often by default. */
+/* A longer silence counts as a pause of the capture, because consumers send heartbeats more often by default. */
 #define MAX_CAPTURE_PAUSE (6000 * KAFKA_MILLISECOND)
 
 /* Segments that follow within this time are timed together, because they may share an ACK. */
@@ -34,10 +48,10 @@
 /* Without TCP timestamps, old data that follows sooner than this counts as reordered or duplicated. */
 #define MAX_REORDERING (3 * KAFKA_MILLISECOND)
 
-/* Older drops become final. */
+/* Maximum number of drops that late data can still retract. Older drops become final. */
 #define MAX_RECENT_DROPS 256
 
-/* A key is an array of two endpoints, in either order. */
+/* Hashes an array of two endpoints, regardless of their order. */
 static unsigned hash_key(const void *key)
 {
     const struct kafka_endpoint *ends = key;
@@ -85,7 +99,7 @@ uint32_t kafka_tcp_timestamp(const struct kafka_tcp_segment *segment)
     return value != NULL ? kafka_load32(value) : 0;
 }
 
-/* The first sequence number becomes offset 0. */
+/* Converts a sequence number to a stream offset. The first one seen becomes offset 0. */
 static int64_t offset_of(struct kafka_tcp_flow *flow, uint32_t sequence)
 {
     if (!flow->has_origin) {
@@ -125,7 +139,7 @@ struct kafka_tcp_flow *kafka_tcp_find(const struct kafka_tcp_connections *all, c
     if (tcp == NULL) {
         return NULL;
     }
-    /* In a redirected connection, only the client's endpoint may match. */
+    /* Check both endpoints, because in a redirected connection only the client's may match. */
     bool is_first = kafka_endpoints_equal(&tcp->flows[0].sender, source) ||
                     kafka_endpoints_equal(&tcp->flows[1].sender, destination);
     return &tcp->flows[is_first ? 0 : 1];
@@ -187,7 +201,7 @@ const char *kafka_tcp_server_name(const struct kafka_tcp_flow *server)
     const struct kafka_tcp_source *source = server->source;
     const struct kafka_tcp_source *const *pair = source->sole_name != NULL ? source->use->concurrent : NULL;
 
-    /* A router may also have several addresses, but each of them then serves several names. */
+    /* Ignore a name that two addresses serve concurrently, unless one also serves other names, as a router does. */
     if (pair != NULL && pair[0] != NULL && pair[0]->sole_name != NULL && pair[1]->sole_name != NULL) {
         return NULL;
     }
@@ -210,8 +224,9 @@ static bool is_missing_half(const struct kafka_tcp_flow *flow, const struct kafk
 }
 
 /*
- * If a host redirects its own connections, as for a sidecar, the client's packets are captured with the translated
- * destination, and the server's with the address that the client used. Returns the flow that the segment completes.
+ * Returns the flow of a redirected connection that the segment belongs to, or NULL. If a host redirects its own
+ * connections, as for a sidecar, the client's packets are captured with the translated destination, and the server's
+ * with the address that the client used.
  */
 static struct kafka_tcp_flow *find_redirected(const struct kafka_tcp_connections *all,
                                               const struct kafka_tcp_segment *segment)
@@ -328,7 +343,7 @@ static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kin
                            &(struct kafka_tcp_delays){1, end->frame, length, length, *start, *end});
 }
 
-/* Records the time lost if a retransmission carries the byte that the receiver waited for. Its ACK may be first. */
+/* Records a loss if a retransmission has the byte that the receiver waited for, even if its ACK was captured first. */
 static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span)
 {
     bool is_acknowledged =
@@ -341,10 +356,10 @@ static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
     if (since->frame != 0 && (is_acknowledged || (span.start <= flow->acknowledged && flow->acknowledged < span.end)) &&
         kafka_tcp_peer(flow)->zero_window_since.frame == 0 && kafka_period_length(loss) >= MIN_LOSS_TIME) {
         kafka_periods_add(&flow->losses, flow->tcp->all->scope, loss);
-        /* The ACK has counted the delay if there was an earlier retransmission. */
+        /* Count the delay here, unless track_delivery() already did for an earlier retransmission. */
         if (is_acknowledged && flow->loss_frame <= since->frame) {
             add_delay(flow, KAFKA_TCP_DELAY_LOSS, since, &segment->at);
-            /* The ACK seemed late only because the retransmission had not been captured yet. */
+            /* Retract the late ACK. It seemed late only because the retransmission had not been captured yet. */
             if (flow->delays[KAFKA_TCP_DELAY_LATE_ACK].last.frame > since->frame) {
                 flow->delays[KAFKA_TCP_DELAY_LATE_ACK] = flow->delays[EARLIER_LATE_ACKS];
             }
@@ -355,7 +370,7 @@ static void track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
     }
 }
 
-/* Returns whether a segment was sent after all those so far, and then remembers it. A captured duplicate was not. */
+/* Returns whether a segment was sent after all previous ones, and if so, records it. False for a captured duplicate. */
 static bool track_newest(struct kafka_tcp_resent *resent, const struct kafka_tcp_segment *segment,
                          struct kafka_tcp_span span)
 {
@@ -435,7 +450,7 @@ static void track_waits(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     if (flow->named != NULL && flow->original == NULL) {
         track_named_source(flow, &segment->at);
     }
-    /* If the reply to this data was captured first, it is the peer that waits. */
+    /* If the reply to this data was captured first, mark the peer as the waiting side. */
     if (peer->last_payload.frame != 0 && span.end <= flow->answered) {
         flow->waits.current.start.frame = 0;
         peer->waits.current = (struct kafka_tcp_wait){.start = peer->last_payload, .bursts = 1};
@@ -449,7 +464,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
     struct kafka_tcp *tcp = flow->tcp;
     wmem_allocator_t *scope = tcp->all->scope;
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
-    /* A keep-alive may repeat the last byte (RFC 9293, section 3.8.4). */
+    /* Do not count a repeat of the last byte as a retransmission: it may be a keep-alive (RFC 9293, section 3.8.4). */
     bool may_be_keep_alive = segment->length == 1 && span.end == flow->sent.end;
     bool is_newest = track_newest(&flow->resent, segment, span);
 
@@ -462,7 +477,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         if (kafka_ranges_next_gap(&flow->captured, MAX(span.start, flow->sent.start)) >= span.end) {
             return;
         }
-        /* The byte of a rejected window probe is sent again with the data that follows it. */
+        /* Mark the segment as late, unless it overlaps only the byte of a rejected window probe. */
         if (flow->probe_end != flow->sent.end || span.start + 1 != flow->probe_end) {
             kafka_ranges_add(&flow->late, scope, span);
         }
@@ -479,7 +494,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         flow->truncated_packets++;
         kafka_ranges_add(&flow->truncated, scope, span);
     }
-    /* The first message is far below 16 MiB, so its length starts with a zero byte. */
+    /* Treat a nonzero first byte as a preamble, because the length of a first Kafka message is far below 16 MiB. */
     if (flow->syn.frame != 0 && span.start == 0 && segment->captured > 0) {
         flow->has_preamble = segment->payload[0] != 0;
         flow->is_http = is_http(segment);
@@ -541,7 +556,7 @@ static void stop_round_trip(struct kafka_tcp_flow *flow, const struct kafka_tcp_
                                              flow->max_length, is_next && flow->syn_count == 1};
 
     kafka_round_trip_stop(&flow->round_trip, &peer->round_trip, &ack);
-    /* Without its handshake, a flow takes a similar result of another one from the same host to the same endpoint. */
+    /* If the handshake is missing, adopt a similar round trip measured from the same host to the same endpoint. */
     const struct kafka_tcp_flow *other = peer->source->measured;
     if (flow->round_trip.result.quality == KAFKA_ROUND_TRIP_MEASURED) {
         peer->source->measured = flow;
@@ -565,7 +580,7 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
             flow->syn_count == 0 || kafka_time_between(&flow->last.time, &segment->at.time) >= MIN_LOSS_TIME;
         flow->tcp->client = (segment->flags & KAFKA_TCP_ACK) != 0 ? kafka_tcp_peer(flow) : flow;
     }
-    /* Without a handshake, what the peer has acknowledged so far may have been sent before the capture started. */
+    /* Without a handshake, exclude the bytes acknowledged so far, because they may predate the capture. */
     if (flow->last.frame == 0 && kafka_tcp_peer(flow)->syn.frame == 0) {
         flow->sent.start = MAX(start, flow->acknowledged);
         flow->reached = start;
@@ -597,13 +612,13 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
             track_loss(flow, segment, (struct kafka_tcp_span){flow->segment_end, flow->segment_end + 1});
         } else if (kafka_ranges_next_gap(&flow->captured, flow->segment_end) == flow->segment_end &&
                    flow->sent.end == flow->segment_end + 1 && flow->sent.end > 0) {
-            flow->sent.end--; /* An early ACK of this FIN had looked like that of a byte. */
+            flow->sent.end--; /* Remove the byte that an early ACK of this FIN had added. */
         }
         set_once(&flow->fin, segment);
     }
 }
 
-/* RFC 5927, section 4.1. A SYN precedes offset 0. */
+/* Validates the sequence number as in RFC 5927, section 4.1. The range includes the SYN at offset -1. */
 void kafka_tcp_track_icmp(struct kafka_tcp_flow *flow, uint32_t sequence, const struct kafka_icmp *error)
 {
     int64_t offset = kafka_tcp_offset(flow, sequence);
@@ -648,15 +663,15 @@ void kafka_tcp_delays_merge(struct kafka_tcp_delays *delays, const struct kafka_
 }
 
 /*
- * An ACK that comes with data, or covers later data, may repeat one that the capture lacks. It shows a delay only on a
- * flow whose ACKs are already late.
+ * Stops timing a burst, and records a delay if its ACK is late. An ACK that has data or covers later data counts only
+ * if the previous one was late too, because it may repeat an ACK that the capture lacks.
  */
 static void stop_timer(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *ack, int64_t acknowledged)
 {
     struct kafka_tcp_timer *timer = &flow->timer;
     int64_t elapsed = kafka_time_between(&timer->start.time, &ack->at.time);
     const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
-    /* A keep-alive starts one byte early (RFC 9293, section 3.8.4). It and its reply repeat an earlier ACK. */
+    /* Detect a keep-alive, which starts one byte early (RFC 9293, section 3.8.4). It and its reply repeat an ACK. */
     bool is_keep_alive = flow->segment_end == flow->sent.end - 1 || peer->segment_end == peer->sent.end - 1;
     bool is_exact =
         !is_keep_alive && ack->length == 0 && (ack->flags & KAFKA_TCP_FIN) == 0 && acknowledged == timer->end;
@@ -697,7 +712,7 @@ static void track_delivery(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         }
     }
     if (receiver->zero_window_since.frame != 0 && ack->window != 0) {
-        /* If more than a window probe has passed, the capture lacks the packet that opened the window. */
+        /* If more than a probe got through, the window update is missing, so end at the receiver's previous packet. */
         add_delay(flow, KAFKA_TCP_DELAY_ZERO_WINDOW, &receiver->zero_window_since,
                   acknowledged <= flow->acknowledged + 1 ? &ack->at : &receiver->last);
     }
@@ -756,7 +771,7 @@ uint32_t kafka_drops_frame(const struct kafka_drops *drops)
     return drops->final_frame;
 }
 
-/* Bytes that arrived without being captured were dropped by the capture, and not by the network. */
+/* Records acknowledged bytes that are not in the capture. They arrived, so the capture dropped them. */
 static void track_drops(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
                         int64_t acknowledged)
 {
@@ -768,7 +783,7 @@ static void track_drops(const struct kafka_tcp_flow *flow, const struct kafka_tc
         add_drop(&flow->tcp->drops, &drop);
         add_drop(&flow->tcp->unreadable, &drop);
     }
-    /* A keep-alive or a filter for one direction says nothing about other connections. */
+    /* Count the drop for the whole capture, unless a keep-alive or a filter for one direction may explain it. */
     if (missing > 1 && flow->last.frame != 0) {
         add_drop(&flow->tcp->all->drops, &drop);
     }
@@ -842,7 +857,7 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
     find_named_source(flow);
     track_interruption(flow, segment);
     track_close_order(flow, segment);
-    /* The numbers in an RST are unreliable, because its sender may not know the connection. */
+    /* Ignore the sequence numbers of an RST, because its sender may not know the connection. */
     if ((segment->flags & KAFKA_TCP_RST) != 0) {
         set_once(&flow->rst, segment);
         return flow;

@@ -1,20 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Each captured version of a translated connection is a leg. The SYN and the first MAX_SIGHTINGS segments of each flow
+ * are stored by their sequence and acknowledgment numbers. A segment of another connection with the same numbers links
+ * the two if it has the same TCP timestamp and is within MAX_DELAY. Without timestamps, it must have the same first
+ * COMPARED_BYTES, be within MAX_FORWARDING_DELAY, and precede the reply. Connections from different ports of one client
+ * address are not linked.
+ *
+ * The original is the leg that sees the client's segments first. If the legs were linked by a server's segment, the
+ * choice is provisional, and the client's next data may reverse it.
+ */
 #include "net/copies.h"
 
 #include "containers/hash.h"
 #include "wire/cursor.h"
 
-/* The legs of a connection appear at about the same time, so it suffices to remember how each flow began. */
+/* Segments to store for each flow. The first few suffice, because all legs appear at about the same time. */
 #define MAX_SIGHTINGS 4
 
-/* Between two copies of a segment: also the offset between two hosts' clocks if it has a timestamp, otherwise only
- * forwarding. */
+/*
+ * Maximum time between two copies of a segment. With a TCP timestamp, it allows for the offset between two hosts'
+ * clocks; otherwise only for forwarding.
+ */
 #define MAX_DELAY            (50 * KAFKA_MILLISECOND)
 #define MAX_FORWARDING_DELAY (KAFKA_MILLISECOND / 2)
 
 #define COMPARED_BYTES 64
 
-/* The latest segment with a sequence and an acknowledgment number. */
+/* The latest segment with a given sequence and acknowledgment number. */
 struct sighting {
     int64_t numbers;
     uint64_t content; /* its timestamp, or else a fingerprint of its flags and payload */
@@ -41,7 +53,7 @@ struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg)
     struct kafka_tcp_flow *flow = kafka_tcp_peer(kafka_tcp_peer(leg));
 
     while (flow->original != NULL) {
-        /* Shortens the path for the next call. */
+        /* Shorten the path for the next call. */
         flow->original = flow->original->original != NULL ? flow->original->original : flow->original;
         flow = flow->original;
     }
@@ -58,7 +70,7 @@ static bool is_client(const struct kafka_tcp_flow *one, const struct kafka_tcp_f
                             MAX(kafka_tcp_peer(one)->sender.port, kafka_tcp_peer(other)->sender.port);
 }
 
-/* Without timestamps, the first bytes of two connections may be equal by chance, so more must agree. */
+/* Returns whether two sightings are one segment. Stricter without timestamps, because bytes may match by chance. */
 static bool is_same_segment(const struct sighting *first, const struct sighting *second)
 {
     const struct kafka_tcp_flow *receiver = kafka_tcp_peer(first->flow);
@@ -76,7 +88,7 @@ static bool is_same_segment(const struct sighting *first, const struct sighting 
     return delay <= MAX_FORWARDING_DELAY && !is_answered && !has_own_handshake;
 }
 
-/* Both arguments are the client's flows of originals. */
+/* Makes the connection of `client` a copy of that of `original`. Both are client flows, and neither is a copy yet. */
 static void make_copy(struct kafka_tcp_flow *client, struct kafka_tcp_flow *original)
 {
     struct kafka_tcp *copy = client->tcp;
@@ -139,14 +151,17 @@ static void track_copy(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
     original->copied_end = MAX(original->copied_end, start + segment->length);
 }
 
-/* The leg nearest to the client is the first to see the client's segments, and the last to see the server's. */
+/*
+ * Links two legs that saw a segment in this order. The one nearest to the client becomes the original: it is the first
+ * to see the client's segments, and the last to see the server's.
+ */
 static void link_legs(struct kafka_tcp_flow *first, struct kafka_tcp_flow *second)
 {
     bool is_from_client = is_client(first, second);
     struct kafka_tcp_flow *one = is_from_client ? first : kafka_tcp_peer(first);
     struct kafka_tcp_flow *other = is_from_client ? second : kafka_tcp_peer(second);
 
-    /* A client's port changes only together with its address. */
+    /* Reject the match if only the client's port differs, because translation would also change its address. */
     if (kafka_addresses_equal(&one->sender, &other->sender) && one->sender.port != other->sender.port) {
         return;
     }
@@ -163,7 +178,7 @@ void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     struct kafka_tcp_connections *all = flow->tcp->all;
     struct sighting now = {(int64_t)((uint64_t)segment->sequence << 32 | segment->acknowledgment), .at = segment->at,
                            .flow = flow};
-    /* The numbers in an RST may be zero. */
+    /* Do not match an RST, because its sequence numbers may be zero. */
     bool is_usable = (segment->flags & KAFKA_TCP_RST) == 0 && flow->original == NULL;
     bool is_early = flow->sightings < MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
     struct sighting *earlier = is_usable ? wmem_map_lookup(all->sightings, &now.numbers) : NULL;

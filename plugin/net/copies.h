@@ -18,7 +18,7 @@ void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
 /* Returns the same direction of the original connection, which is `leg` itself unless that is a copy. */
 struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg);
 
-/* `tcp` may be NULL. */
+/* Returns whether a connection is a copy. `tcp` may be NULL. */
 static inline bool kafka_tcp_is_copy(const struct kafka_tcp *tcp)
 {
     return tcp != NULL && tcp->flows[0].original != NULL;

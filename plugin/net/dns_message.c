@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ares.h needs fd_set, which strict C17 hides. */
+/* Expose fd_set, which ares.h needs and strict C17 hides. */
 #define _DEFAULT_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-/* The replacements for the functions below need c-ares 1.22, which Debian 12 lacks. */
+/* Suppress deprecation warnings, because the newer functions need c-ares 1.22, which Debian 12 lacks. */
 #define CARES_NO_DEPRECATED
 
 #include "net/dns_message.h"
@@ -35,7 +35,7 @@ bool kafka_dns_read_question(const uint8_t *bytes, size_t size, struct kafka_dns
     size_t length = g_strlcpy(question->name, name, sizeof question->name);
     size_t end = HEADER_SIZE + (size_t)name_size;
     ares_free_string(name);
-    /* The first name has nothing to point back to, but c-ares 1.18 also follows a pointer forward. */
+    /* Reject a compression pointer. It is invalid in the first name, but c-ares 1.18 follows one forward. */
     if (length >= sizeof question->name || end + 4 > size || bytes[end - 1] != 0) {
         return false;
     }
@@ -62,7 +62,7 @@ struct kafka_dns_answer kafka_dns_read_answer(const uint8_t *bytes, size_t size,
     uint8_t copy[KAFKA_DNS_MAX_SIZE];
     struct hostent *host = NULL;
 
-    /* Clears the counts of the sections after the answers. They may be truncated, which c-ares 1.34 rejects. */
+    /* Clear the counts of the sections after the answers. They may be truncated, which c-ares 1.34 rejects. */
     memcpy(copy, bytes, (size_t)length);
     memset(copy + 8, 0, 4);
     int status = is_ipv6 ? ares_parse_aaaa_reply(copy, length, &host, ipv6, &count)
@@ -70,7 +70,10 @@ struct kafka_dns_answer kafka_dns_read_answer(const uint8_t *bytes, size_t size,
     unsigned aliases = host != NULL ? g_strv_length(host->h_aliases) : 0;
     ares_free_hostent(host);
 
-    /* A negative answer has only CNAME records. c-ares 1.18 skips an address with an unexpected name or length. */
+    /*
+     * Accept an answer without addresses only if all its records are CNAMEs, because c-ares 1.18 skips an address with
+     * an unexpected name or length.
+     */
     bool is_readable = (status == ARES_SUCCESS && count > 0) || kafka_load16(bytes + 6) == aliases;
     if (!is_readable || (flags & FLAG_TRUNCATED) != 0) {
         return answer;

@@ -22,7 +22,7 @@ gboolean kafka_endpoints_equal(const void *one, const void *other);
 /* Compares the addresses, ignoring the ports. Two unknown addresses are equal. */
 bool kafka_addresses_equal(const struct kafka_endpoint *one, const struct kafka_endpoint *other);
 
-/* Returns the endpoint with port 0, which stands for its host. */
+/* Returns the endpoint with port 0, to identify only its host. */
 static inline struct kafka_endpoint kafka_without_port(struct kafka_endpoint endpoint)
 {
     endpoint.port = 0;

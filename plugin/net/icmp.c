@@ -4,8 +4,8 @@
 #include "wire/cursor.h"
 
 /*
- * RFC 792, RFC 1122 (section 3.2.2.1), RFC 1812 (section 5.2.7.1) and RFC 4443 (section 3). TCP itself refuses a closed
- * port with an RST, so "port unreachable" comes from a filter; it is the default of Linux's.
+ * The errors of RFC 792, RFC 1122 (section 3.2.2.1), RFC 1812 (section 5.2.7.1) and RFC 4443 (section 3). "Port
+ * unreachable" counts as a rejection: a closed TCP port sends an RST, and Linux's filter sends this by default.
  */
 static const struct {
     bool is_v6;
@@ -42,7 +42,7 @@ void kafka_icmp_read(struct kafka_icmp *error, const uint8_t *header, bool is_v6
             error->name = errors[i].name;
         }
     }
-    /* RFC 1191, section 4. */
+    /* Read the next-hop MTU (RFC 1191, section 4). */
     error->mtu = error->kind != KAFKA_ICMP_TOO_BIG ? 0 : is_v6 ? kafka_load32(header + 4) : kafka_load16(header + 6);
 }
 

@@ -8,7 +8,7 @@
 
 enum kafka_icmp_kind {
     KAFKA_ICMP_OTHER,
-    KAFKA_ICMP_UNREACHABLE, /* there is no way to the host, which may be down */
+    KAFKA_ICMP_UNREACHABLE, /* there is no route to the host, which may be down */
     KAFKA_ICMP_REJECTED,    /* a filter rejected the segment */
     KAFKA_ICMP_TOO_BIG,     /* the segment exceeds the MTU of the next link */
 };
@@ -19,7 +19,7 @@ struct kafka_icmp {
     uint32_t mtu;     /* in bytes; 0 if not reported */
     struct kafka_endpoint sender;
     struct kafka_frame_time at;
-    struct kafka_frame_time since; /* the first error of those that are not resolved */
+    struct kafka_frame_time since; /* the first unresolved error */
     bool is_resolved;              /* the receiver has acknowledged more data since */
 };
 

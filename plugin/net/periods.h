@@ -7,7 +7,7 @@
 
 #include "net/time.h"
 
-/* Empty if `end` is not after `start`. */
+/* A time interval. Empty if `end` is not after `start`. */
 struct kafka_period {
     nstime_t start;
     nstime_t end;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Positions in this file are sequence numbers that are extended to 64 bits, so that they do not wrap. */
+/* See reassembly.h for the algorithm. Positions are sequence numbers, extended to 64 bits so that they do not wrap. */
 #include "net/reassembly.h"
 
 #include <stddef.h>
@@ -20,7 +20,7 @@ struct link {
     struct link *next;
 };
 
-/* Bytes of one segment. A piece without `bytes` stands for any number of decoded messages. */
+/* Bytes of one segment. A piece without `bytes` is a placeholder for any number of decoded messages. */
 struct piece {
     struct link in_run;
     struct link in_pool;
@@ -469,7 +469,7 @@ void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_seg
     if (run == NULL || run->end < start) {
         run = add_run(stream, run, start, segment);
     }
-    /* If the receiver has the bytes of the gap, the capture has almost certainly dropped them. */
+    /* Stop keeping decoded bytes once the gap is acknowledged: the capture has almost certainly dropped its data. */
     if (start - segment->in_flight > run->start) {
         run->decoded_quota = 0;
     }

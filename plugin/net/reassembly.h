@@ -18,7 +18,7 @@
 /* The bytes that a stream may buffer in addition to twice its largest message. This exceeds common TCP windows. */
 #define KAFKA_STREAM_WINDOW ((size_t)64 * 1024 * 1024)
 
-/* With more open gaps in a stream, the first one is given up. */
+/* Maximum open gaps in a stream. Beyond that, the first gap is abandoned. */
 #define KAFKA_STREAM_MAX_GAPS 1024
 
 /* The memory that all streams of a capture share. */
@@ -49,7 +49,7 @@ struct kafka_fragment {
 /* Contiguous bytes for the framer. They begin with those that it did not consume in the run's previous call. */
 struct kafka_stream_data {
     struct kafka_stream_run *run;
-    void *state; /* the framer's; a new run has a copy of the preceding run's, or zeros */
+    void *state; /* the framer's state; a new run has a copy of the preceding run's, or zeros */
     uint32_t sequence;
     size_t length;
     size_t captured;

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* See round_trip.h for the algorithm. */
 #include "net/round_trip.h"
 
 #include <glib.h>
 
-/* No common delayed-ACK timer expires sooner. */
+/* A faster ACK counts as immediate, because no common delayed-ACK timer expires sooner. */
 #define MIN_ACK_DELAY (35 * KAFKA_MILLISECOND)
 
-/* Every second full segment is acknowledged at once (RFC 5681, section 4.2). One has at least this many bytes. */
+/* Minimum bytes in a full segment. Every second full segment is acknowledged at once (RFC 5681, section 4.2). */
 #define MIN_FULL_SEGMENT 1200
 
-/* After its timer has expired, Linux acknowledges at once. So this many ACKs without data include an immediate one. */
+/* This many consecutive ACKs without data include an immediate one: Linux stops delaying after its timer expires. */
 #define MIN_EMPTY_ACKS 4
 
-/* A longer time may include a retransmission that was not captured. */
+/* A longer sample is only an upper bound, because it may include a retransmission that was not captured. */
 #define MAX_ROUND_TRIP (1000 * KAFKA_MILLISECOND)
 
-/* Packets from different queues of an interface can be out of order by this much. */
+/* Tolerance for capture times, because packets from different queues of an interface can be out of order. */
 #define MAX_JITTER KAFKA_MILLISECOND
 
 void kafka_round_trip_merge(struct kafka_round_trip *result, struct kafka_round_trip other)
@@ -43,7 +44,7 @@ static void add_sample(struct kafka_round_trip_timer *timer, struct kafka_round_
 {
     struct kafka_round_trip sample = {MAX(elapsed, 0),
                                       is_immediate ? KAFKA_ROUND_TRIP_MEASURED : KAFKA_ROUND_TRIP_UPPER_BOUND};
-    /* A single short sample may be of a retransmission whose original was delivered, but not captured. */
+    /* Require two unusually short samples, because one may time a retransmission whose original was not captured. */
     bool is_outlier = elapsed + MAX_JITTER < kafka_round_trip_measured(timer->result) / 2;
 
     if (elapsed < -MAX_JITTER) {
@@ -88,11 +89,14 @@ void kafka_round_trip_stop(struct kafka_round_trip_timer *timer, struct kafka_ro
         return;
     }
     int64_t elapsed = kafka_time_between(&timer->start.time, &ack->time);
-    /* Linux sends the timestamp option by default. Windows, which may delay every ACK, does not. */
+    /*
+     * Count only ACKs with the timestamp option. Linux sends it by default; Windows, which may delay every ACK, does
+     * not.
+     */
     timer->empty_acks = ack->is_empty && ack->has_timestamp ? timer->empty_acks + 1 : 0;
     timer->latest = ack->is_empty || ack->has_timestamp ? elapsed : 0;
     bool is_immediate = is_immediate_ack(timer, ack, elapsed);
-    /* Keeps timing a SYN, because data may have overtaken the last ACK of the handshake. */
+    /* Keep timing a SYN, because data may have overtaken the last ACK of the handshake. */
     if (timer->offset >= 0 || is_immediate) {
         timer->start.frame = 0;
     }

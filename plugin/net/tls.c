@@ -1,4 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Reads the header of each TLS record. During the handshake, segments after a gap are buffered and read in order. TLS
+ * 1.3 encrypts alerts and Finished messages, so these are recognized by their lengths.
+ *
+ * A connection is established once both sides have sent an encrypted record, and the server can no longer reject a
+ * client certificate. Before that, a readable error alert is a failed handshake. So is a close after the Client Hello,
+ * if both directions were captured in full. If both sides have sent encrypted records, a close counts only if it comes
+ * from the server, without a readable alert, within MAX_REJECTION_DELAY.
+ */
 #include "net/tls.h"
 
 #include <string.h>
@@ -11,13 +20,13 @@ enum { CLIENT_HELLO = 1, SERVER_HELLO = 2 };
 enum { LEVEL_WARNING = 1, LEVEL_FATAL = 2 };
 enum { CLOSE_NOTIFY = 0, USER_CANCELED = 90 };
 
-/* TLS 1.3 sends an alert as data: 2 bytes, the real type and a 16-byte tag. Java adds 16 bytes of padding. */
+/* Lengths of an encrypted TLS 1.3 alert: 2 bytes, the real type and a 16-byte tag. Java adds 16 bytes of padding. */
 enum { ALERT_LENGTH = 19, PADDED_ALERT_LENGTH = 35 };
 
-/* The same for a Finished message, which has a 4-byte header and a hash of 32 or 48 bytes. */
+/* Lengths of an encrypted TLS 1.3 Finished message, which has a 4-byte header and a hash of 32 or 48 bytes. */
 enum { FINISHED_LENGTH = 53, LONG_FINISHED_LENGTH = 69, PADDED_LONG_FINISHED_LENGTH = 85 };
 
-/* A server that closes later than this after the client's last handshake message may just have found it idle. */
+/* A close counts as a rejection only this soon after the client's handshake. A later one may be an idle timeout. */
 #define MAX_REJECTION_DELAY (5000 * KAFKA_MILLISECOND)
 
 /* Limits for the handshake segments that wait at a gap: the first segments of a flow, and the bytes of all flows. */
@@ -121,7 +130,9 @@ static void track_encrypted(struct kafka_tcp_flow *flow, const struct kafka_fram
         tls->finished = *now;
         tls->has_legacy_finished = !tls->is_in_data;
     }
-    /* A TLS 1.3 server finishes first. If it asked for a certificate, only its next record shows that it accepted it.
+    /*
+     * Mark the connection as established once both sides have finished. If a TLS 1.3 client may have sent a
+     * certificate, wait for the server's next record, which shows that it was accepted.
      */
     flow->tcp->is_tls_established |=
         peer->finished.frame != 0 && (flow != flow->tcp->client || tls->has_legacy_finished || lacks_certificate);
@@ -140,7 +151,7 @@ static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_t
         return;
     }
     tls->alert.frame = 0;
-    /* After a Hello Retry Request, a second hello follows Change Cipher Spec. Its length identifies it. */
+    /* Recognize a hello. After a Hello Retry Request, one follows Change Cipher Spec; identify it by its length. */
     if (type == KAFKA_TLS_HANDSHAKE && length >= 4 &&
         body[0] == (flow == flow->tcp->client ? CLIENT_HELLO : SERVER_HELLO) &&
         (!tls->has_changed_cipher || (kafka_load32(body) & 0xffffff) == length - 4)) {
@@ -284,7 +295,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
     if (segment->length == 0 || (segment->flags & KAFKA_TCP_RST) != 0) {
         return;
     }
-    /* Plaintext Kafka can contain anything, but a TLS listener rejects it with its first bytes. */
+    /* In plaintext Kafka, read only a flow's start, where a TLS listener sends its alert. The rest can resemble TLS. */
     if (flow->tcp->messages > 0 && !flow->tcp->is_decrypted && (start > 0 || flow->syn.frame == 0)) {
         return;
     }
@@ -378,7 +389,7 @@ void kafka_tls_end_segment(struct kafka_tcp_flow *flow, const struct kafka_frame
 
     if (is_decrypted) {
         tls->undecrypted_frame = 0;
-        /* A record is decrypted in the segment that completes it. */
+        /* Read an encrypted alert once its record is complete, because that is when Wireshark decrypts it. */
         if (tls->alert.frame != 0 && tls->alert_code < 0 && tls->next <= flow->reached) {
             tls->alert = *now;
             read_alert(tls, alert);

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Treats any UDP payload as VXLAN if it has VNI_FLAG and contains an Ethernet frame with a TCP segment. The inner flow
+ * is recorded if it uses a Kafka port or the segment starts with a request. A tunnel is reported as unread if such a
+ * flow is missing from the tracked TCP connections.
+ */
 #include "net/tunnel.h"
 
 #include <string.h>

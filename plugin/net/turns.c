@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A turn starts with client data, and ends when the client sends again after a reply. Its wait runs from the client's
+ * last data to the server's first, plus the round trip from the capture point to the client. Retransmissions, alerts
+ * and turns without a reply are ignored.
+ */
 #include "net/turns.h"
 
 /* The turns that one side has opened. If the client is unknown, they are counted for both sides. */
@@ -8,7 +13,7 @@ struct kafka_turn_counter {
     struct kafka_tcp_span sent;     /* empty if there is none */
     struct kafka_tcp_span received; /* empty until the peer has replied */
     nstime_t sent_time;             /* of the end of `sent` */
-    int64_t wait;                   /* nanoseconds, at the capture point; so are those in `finished` */
+    int64_t wait;                   /* nanoseconds at the capture point, like the waits in `finished` */
 };
 
 /* Adds the flow's current turn, if the peer has replied. */
@@ -41,11 +46,11 @@ static void track_reply(const struct kafka_tcp_flow *flow, int64_t start)
     const struct kafka_tcp_flow *opener = kafka_tcp_peer(flow);
     struct kafka_turn_counter *turn = opener->turns;
 
-    /* Ignores a reply to data that the capture lacks, because its turn is unknown. */
+    /* Ignore a reply to data that the capture lacks, because its turn is unknown. */
     if (turn == NULL || opener->acknowledged > turn->sent.end) {
         return;
     }
-    /* Ignores the session tickets of TLS 1.3, which may cross the client's first data. */
+    /* Ignore the session tickets of TLS 1.3, which may cross the client's first data. */
     if (turn->finished.waits.count == 0 && opener->acknowledged <= turn->sent.start) {
         return;
     }
@@ -82,7 +87,7 @@ void kafka_turns_add(struct kafka_turns *sum, wmem_allocator_t *scope, const str
     }
     add_current(&current, scope, client);
     const struct kafka_turns *parts[] = {&client->turns->finished, &current};
-    /* The client also waits for the way to the capture point and back, so that must be known or negligible. */
+    /* Add the waits only if the round trip to the client, which is part of them, is known or negligible. */
     int64_t negligible = MAX(kafka_histogram_median(&parts[0]->waits) / 10, KAFKA_MILLISECOND);
     bool has_waits = to_client.quality == KAFKA_ROUND_TRIP_MEASURED ||
                      (to_client.quality == KAFKA_ROUND_TRIP_UPPER_BOUND && to_client.time <= negligible);

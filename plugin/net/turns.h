@@ -22,7 +22,7 @@ void kafka_turns_track(struct kafka_tcp_flow *flow, int64_t start);
 /* Adds the turns of the connection whose client has sent the flow `client`. `sum` allocates from `scope`. */
 void kafka_turns_add(struct kafka_turns *sum, wmem_allocator_t *scope, const struct kafka_tcp_flow *client);
 
-/* Returns nanoseconds, or -1 unless the waits of most turns are known. */
+/* Returns the median wait in nanoseconds, or -1 unless the waits of most turns are known. */
 int64_t kafka_turns_median_wait(const struct kafka_turns *turns);
 
 #endif

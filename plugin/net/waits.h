@@ -19,7 +19,7 @@ enum kafka_silence_kind {
 
 /* The endpoints that serve one TLS server name. */
 struct kafka_name_use {
-    const struct kafka_tcp_flow *latest;          /* that sent data */
+    const struct kafka_tcp_flow *latest;          /* the latest flow that sent data */
     const struct kafka_tcp_source *concurrent[2]; /* the latest two at different addresses that took turns; or NULL */
 };
 
@@ -32,14 +32,14 @@ struct kafka_tcp_source {
     bool may_accept_proxy_header; /* it has served a connection with a PROXY header, or whose start is missing */
     bool may_accept_no_name;      /* it has served a connection without a known TLS server name */
     nstime_t last_data;
-    struct kafka_period silence;          /* the latest long one that has ended */
-    bool was_alive;                       /* a packet without data arrived in the middle of it */
-    struct kafka_frame_time sign_of_life; /* the first such packet in the ongoing silence */
+    struct kafka_period silence;          /* the latest long silence that has ended */
+    bool was_alive;                       /* a packet without data arrived in the middle of `silence` */
+    struct kafka_frame_time sign_of_life; /* the first packet without data well into the ongoing silence */
     bool is_interrupted;        /* since its latest data, it has closed a connection or failed to accept one */
     uint32_t restarts;          /* times that it served a new connection after an interruption of at least a second */
     wmem_map_t *by_name;        /* interned TLS server name → struct kafka_tcp_source of its connections; or NULL */
     const char *sole_name;      /* the key if there is exactly one; otherwise NULL */
-    struct kafka_name_use *use; /* of the server name, in a source in `by_name` and in one with a `sole_name` */
+    struct kafka_name_use *use; /* endpoints with the same name; valid in a `by_name` value or with a `sole_name` */
 };
 
 /* The time from a flow's first data after the peer's to the peer's next data. */
@@ -50,13 +50,13 @@ struct kafka_tcp_wait {
     enum kafka_silence_kind silence; /* of the peer, on all its connections; set at the end */
 };
 
-/* Must be zero-initialized. Waits that end after a gap in the capture are ignored. */
+/* The waits of one flow, except those that end after a gap in the capture. Must be zero-initialized. */
 struct kafka_tcp_waits {
     struct kafka_tcp_wait current;
-    struct kafka_tcp_wait longest; /* of those that have ended */
+    struct kafka_tcp_wait longest; /* the longest completed wait */
     int64_t awaited;               /* stream offset of the peer's next data */
-    uint32_t count;                /* of those that have ended */
-    uint32_t long_count;           /* among them, those of at least a second */
+    uint32_t count;                /* completed waits */
+    uint32_t long_count;           /* completed waits of at least a second */
 };
 
 /* New payload of one flow. */

@@ -161,7 +161,7 @@ size_t kafka_redact_message(struct kafka_redactor *redactor, const struct kafka_
     }
     kafka_keep(&job.copy, 0, KAFKA_LENGTH_SIZE);
     redactor->budget = (struct kafka_read_budget){0};
-    job.context = (struct kafka_body_context){message->to_broker, exchange != NULL && !exchange->is_suspect,
+    job.context = (struct kafka_body_context){message->to_broker, exchange != NULL && !exchange->may_be_misframed,
                                               find_group_protocol(job.state), on_embedded, &job};
     if (pdu->kind == KAFKA_PDU_REQUEST) {
         redact_request(&job, bytes);

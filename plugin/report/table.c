@@ -2,7 +2,7 @@
 #include "compat.h"
 
 #include "report/table.h"
-#include "history/doubts.h"
+#include "history/unconfirmed.h"
 #include "history/fetch/internal_topics.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
@@ -124,7 +124,7 @@ void kafka_report_start(struct kafka_report *report, const struct kafka_format *
     start_script_options(report);
     report->hides_names = kafka_arguments_contain(&report->arguments, "contents=no");
     if (report->hides_names) {
-        kafka_request_doubts();
+        kafka_request_unconfirmed_names();
     }
     report->writer = kafka_writer_new(format != NULL ? format : selected_format(report), file);
     report->writer->line_width = table->line_width;
@@ -417,7 +417,7 @@ static void finish_part(struct kafka_report *report, struct kafka_report *part)
 
 static void warn_about_hidden_names(struct kafka_report *report)
 {
-    uint64_t count = report->has_hidden_name ? kafka_doubts_count(kafka_report_history()) : 0;
+    uint64_t count = report->has_hidden_name ? kafka_unconfirmed_count(kafka_report_history()) : 0;
 
     KAFKA_WARN(&report->warnings, "unconfirmed-names",
                "{count} unconfirmed message{|s} may be record contents, so names were omitted", .count = count,

@@ -89,7 +89,7 @@ struct kafka_report {
     struct kafka_report **parts;              /* indexed like the table's; their rows are stored and never written */
     const GSList *all;                        /* in tshark, during the last finish: the reports of all tables */
     bool is_part;
-    bool hides_names;           /* contents=no: during update and finish, doubtful names read KAFKA_HIDDEN_NAME */
+    bool hides_names;           /* contents=no: during update and finish, unconfirmed names read KAFKA_HIDDEN_NAME */
     bool has_hidden_name;       /* the output lacks a name for that reason */
     bool is_live;               /* stored rows are written after each packet, so add them as soon as they are final */
     int64_t interval;           /* nanoseconds between updates; 0 for the default of 1 to 10 s */

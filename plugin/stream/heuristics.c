@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Heuristics run on every packet of an unclaimed connection, so these examine only the first bytes. They claim the
- * connection at the first unambiguous request, after which no other heuristic sees it.
+ * connection at the first unambiguous request, after which no other heuristic sees it. That request must pass
+ * kafka_request_is_unambiguous(), and have a client ID or end with the packet. Over TLS, a valid response that was
+ * captured before the first request also counts. A connection to a known broker is claimed at its first payload,
+ * unless the server's port belongs to another protocol or the user has assigned the client's.
  *
  * Wireshark tries the most recently successful heuristic first, and three built-in ones misidentify Kafka and then wait
  * for data that never arrives: SMPP matches Produce requests and many mid-message segments, DCE/RPC matches a 5

@@ -24,7 +24,7 @@ bool kafka_locate_begin(struct kafka_call *call);
 struct kafka_boundary kafka_locate(struct kafka_call *call, size_t offset);
 
 /* Returns whether the request just located, `bytes`, may be a false positive of resynchronization. First pass only. */
-bool kafka_locate_is_doubtful(const struct kafka_call *call, const struct kafka_cursor *bytes);
+bool kafka_locate_may_be_misframed(const struct kafka_call *call, const struct kafka_cursor *bytes);
 
 /* Advances the direction past the call, whose bytes are messages that have been decoded already. First pass only. */
 void kafka_locate_skip_decoded(struct kafka_call *call);

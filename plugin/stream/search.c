@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Probes each byte offset in turn, and takes the first match. Record data can resemble a message, so a match is
+ * rejected if an anchor (kafka_is_anchor()) starts inside it, unless it is an anchor itself. The search gives up after
+ * MAX_PROBES schema checks in one call.
+ */
 #include "compat.h"
 
 #include "stream/search.h"

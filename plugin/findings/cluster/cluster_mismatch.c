@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * cluster-mismatch: two clusters claim the same listener. Two cluster IDs alone prove nothing, because a client such as
+ * cluster-mismatch: two clusters claim the same listener.
+ *
+ * A Metadata response claims for its cluster ID the listeners that it advertises and the one that it came from. A
+ * mismatch is a claim that contradicts the previous one to the same client address, if that is_current(). A bootstrap
+ * address that changes its cluster once is only a note. Two cluster IDs alone prove nothing, because a client such as
  * MirrorMaker uses several clusters on purpose.
  */
 #include "findings/network/listeners.h"
 #include "history/close.h"
 
-/* Longer ago, the address may have been reassigned since. */
+/* Older claims are ignored, because the address may have been reassigned. */
 #define MAX_AGE (60000 * KAFKA_MILLISECOND)
 
 /* A Metadata response that advertises a listener or comes from it. */
@@ -39,7 +43,7 @@ static void *create(struct kafka_history *history)
     return clusters;
 }
 
-/* A cluster that was shut down and created again has a new ID, but the two never existed together. */
+/* Returns whether a claim is recent and its broker has not closed the connection, as when a cluster is recreated. */
 static bool is_current(const struct claim *claim, const struct kafka_frame_time *now)
 {
     const struct kafka_close_info closed = kafka_tcp_close_info(claim->connection);

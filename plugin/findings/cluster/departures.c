@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * broker-down and broker-frozen, as the rest of the cluster sees them: requests stall, and then a broker disappears
- * from Metadata. A controlled shutdown hands over the partitions first, so it stalls nothing.
+ * broker-down and broker-frozen, as the rest of the cluster sees them.
+ *
+ * Records when a broker disappears from Metadata, when it last fetched as a follower, and when it returns. A departure
+ * is reported only if another detector found a stall or an outage shortly before it (is_onset()). A controlled shutdown
+ * hands over the partitions first, so it stalls nothing. The departure extends an existing outage finding, or else adds
+ * one. That is broker-frozen if the broker resumed fetching on the same connection without packet loss.
  */
 #include "findings/detector.h"
 #include "model/clusters.h"
 #include "net/connections.h"
 
-/* By default, a silent broker is fenced after 9 s (KRaft) or 18 s (ZooKeeper). Clients then have to ask. */
+/* The time from a stall to the departure. By default, fencing takes 9 s (KRaft) or 18 s (ZooKeeper). */
 #define MIN_DELAY (3000 * KAFKA_MILLISECOND)
 #define MAX_DELAY (30000 * KAFKA_MILLISECOND)
 
-/* Bounds the time: each is compared with all findings. */
+/* Limits the run time, because each departure is compared with all findings. */
 #define MAX_DEPARTURES 256
 
 struct departure {
@@ -25,7 +29,7 @@ struct departure {
 struct broker {
     const char *cluster;
     struct kafka_frame_time fetched;
-    const struct kafka_tcp *tcp; /* of that request, or NULL */
+    const struct kafka_tcp *tcp; /* of its latest Fetch request, or NULL */
     uint32_t departure_frame;    /* of its latest departure, or 0 */
 };
 
@@ -45,7 +49,7 @@ static void *create(struct kafka_history *history)
 
 static struct broker *get_broker(const struct state *state, const char *cluster, int32_t id)
 {
-    /* A follower may be seen before any Metadata, so the first cluster to use an ID takes the entry without one. */
+    /* Give the entry without a cluster to the first cluster that uses the ID: a follower may precede any Metadata. */
     struct broker *first = kafka_lru_get(state->brokers, &(struct kafka_key){.number = id});
 
     first->cluster = first->cluster != NULL ? first->cluster : cluster;
@@ -59,7 +63,7 @@ static struct kafka_key departure_key(const struct broker *broker)
     return (struct kafka_key){.object = broker, .number = broker->departure_frame};
 }
 
-/* Returns the departure that this ends, or NULL. */
+/* Marks a broker as back. Returns the departure that this ends, or NULL. */
 static struct departure *end_departure(const struct state *state, struct broker *broker,
                                        const struct kafka_frame_time *now)
 {
@@ -101,9 +105,9 @@ static void on_message(void *context, const struct kafka_decoded *message)
         get_broker(context, message->connection->broker.known.node.cluster, kafka_contents(message)->fetch.replica);
     const struct kafka_tcp *tcp = broker->tcp;
     bool has_paused = kafka_time_between(&broker->fetched.time, &message->info.at.time) >= KAFKA_MIN_STALL;
-    /* A broker that has lost only its controller keeps fetching. */
+    /* Count a fetch as a return only after a pause, because a broker that lost only its controller keeps fetching. */
     struct departure *departure = has_paused ? end_departure(context, broker, &message->info.at) : NULL;
-    /* A restart ends the connection, and a network failure makes TCP retransmit. */
+    /* Infer a freeze if the connection survived without loss, which rules out a restart and a network failure. */
     if (departure != NULL && tcp != NULL && tcp == message->connection->tcp) {
         departure->was_frozen = MAX(tcp->flows[0].loss_frame, tcp->flows[1].loss_frame) < broker->fetched.frame;
     }
@@ -126,7 +130,7 @@ static bool is_onset(const struct kafka_finding *finding, const struct departure
     if (lead < 0 || kafka_clusters_differ(finding->cluster, departure->listing->cluster_id)) {
         return false;
     }
-    /* A client may refresh its metadata only after a request has timed out, long after the outage began. */
+    /* Allow for the length of the stall, because a client may refresh its metadata only after a request times out. */
     if (is_same && is_outage(finding)) {
         return lead <= MAX(MAX_DELAY, finding->delay + MIN_DELAY);
     }

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Adds likely causes to findings about lag and stalls. It points out a partition with a skewed share of the records,
+ * commits that are mostly for a single record (at least MIN_SINGLE_COMMITS), one member that has all the partitions,
+ * and members that do not commit.
+ */
 #include "findings/consumers/explanations.h"
 
 #include "findings/lru.h"
@@ -14,7 +19,7 @@ static struct kafka_key key_of(const struct kafka_group *group, const struct kaf
 static void explain_records(const struct kafka_finding_report *report, struct kafka_finding *finding,
                             const struct kafka_subscription_row *consumer)
 {
-    /* Includes the records not yet fetched, because a consumer with a backlog may drain one partition at a time. */
+    /* Include the records not yet fetched, because a consumer with a backlog may drain one partition at a time. */
     bool is_log_skewed = kafka_is_skewed(kafka_add64(consumer->top_records, consumer->top_fetch_lag),
                                          kafka_add64(consumer->records, consumer->fetch_lag), consumer->partitions);
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Adds to findings about lag and stalls what the rows of their consumers show. */
+/* Adds the consumer's measurements to findings about lag and stalls. */
 #ifndef KAFKA_FINDINGS_CONSUMERS_EXPLANATIONS_H
 #define KAFKA_FINDINGS_CONSUMERS_EXPLANATIONS_H
 
 #include "findings/report.h"
 
-/* Call after all detectors have reported. */
+/* Extends the findings in `report`. Call it after all detectors have reported. */
 void kafka_explain_slow_reads(const struct kafka_finding_report *report);
 
 #endif

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds groups whose committed offsets fall ever further behind. Fetch offsets would hide that: clients fetch ahead. */
+/*
+ * Finds groups whose lag keeps growing. It uses committed offsets, because clients fetch ahead. For each commit
+ * request, it sums the change in lag over the partitions and adds a sample to the group's trend. A group is reported if
+ * that trend shows a steady rise (trend.c). Initial lag and rewinds do not count as growth. Until a new high watermark
+ * is seen, a partition that is still behind is assumed to grow as fast as it is consumed.
+ */
 #include "findings/consumers/trend.h"
 #include "findings/detector.h"
 #include "history/group/offsets.h"
@@ -40,7 +45,7 @@ static void add(int64_t *total, int64_t change)
     *total = CLAMP(*total + change, -MAX_OFFSET, MAX_OFFSET);
 }
 
-/* When a topic has been recreated, the lag on the deleted one is gone. The trend so far is reported on its own. */
+/* Removes the lag on the deleted predecessor of a recreated topic. Saves the trend so far for a separate finding. */
 static void forget_predecessor(const struct state *state, struct group *group, struct kafka_key key)
 {
     key.partition =
@@ -72,14 +77,14 @@ static void track_partition(const struct state *state, struct group *group, stru
     const struct commit *previous = &partition->latest;
     int64_t assumed = 0;
 
-    /* Neither the initial lag of a new partition nor a rewind is growth. */
+    /* Do not count a new partition's initial lag or a rewind as growth. */
     if (previous->request == NULL) {
         forget_predecessor(state, group, key);
         group->partitions++;
     } else if (commit.request->offset >= previous->request->offset) {
         add(&sample->growth, commit.lag - previous->lag);
         add(&sample->consumed, MIN(commit.request->offset - previous->request->offset, MAX_OFFSET));
-        /* A slow consumer rarely fetches. Until it does, working through its buffer is no sign of catching up. */
+        /* Assume that the lag has not fallen while the high watermark is stale: a slow consumer rarely fetches. */
         if (commit.watermark_frame == previous->watermark_frame && commit.lag > 0) {
             assumed = CLAMP(partition->assumed + previous->lag - commit.lag, 0, MAX_OFFSET);
         }
@@ -128,7 +133,7 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
-/* A request shows how far the group has come, even if the coordinator rejects it or the response is missing. */
+/* Queues each commit request. It shows the group's progress even if it is rejected or its response is missing. */
 static void on_message(void *context, const struct kafka_decoded *message)
 {
     const struct state *state = context;
@@ -152,7 +157,7 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
     int64_t reached = group->lag + (end->growth - end->assumed) - (latest->growth - latest->assumed);
     struct kafka_evidence evidence = {0};
 
-    /* An inferred name may have been withdrawn since. */
+    /* Skip the finding if the lag is now unknown, as when an inferred topic name was withdrawn. */
     if (lag.frame == 0) {
         return;
     }

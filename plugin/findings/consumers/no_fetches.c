@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds groups whose members only send heartbeats, as when they began to hang before the capture. */
+/*
+ * Finds group members that only send heartbeats, as when they began to hang before the capture. A member is reported if
+ * its session was renewed for MIN_DURATION while its client neither fetched nor advanced a commit. Members without
+ * partitions are exempt. The capture must be likely to show any Fetch requests: either it has the host's traffic with
+ * several brokers, or it has one host and no sign of a second broker. Each group gets at most one finding.
+ */
 #include "findings/network/listeners.h"
 #include "findings/detector.h"
 #include "net/connections.h"
@@ -8,10 +13,10 @@
 
 struct client {
     bool is_working;                   /* it has advanced a commit */
-    bool knows_several;                /* brokers, from Metadata */
+    bool knows_several;                /* Metadata listed several brokers */
     const struct kafka_member *member; /* whose session was renewed last, or NULL */
     const struct kafka_tcp *tcp;       /* to its coordinator */
-    struct kafka_frame_time first;     /* renewal */
+    struct kafka_frame_time first;     /* the first renewal of that session */
 };
 
 struct host {
@@ -44,7 +49,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     if (kafka_advertised_count(message) > 1) {
         get_client(state, message->sender)->knows_several = true;
     }
-    /* The producer sends these offsets, and the end of its transaction may go to another broker. */
+    /* Count TxnOffsetCommit as progress of the member's client, because EndTxn may go to an uncaptured broker. */
     if (member != NULL && member->client != NULL && message->info.api_key == KAFKA_API_TXN_OFFSET_COMMIT) {
         ((struct client *)kafka_lru_get(state, &(struct kafka_key){.client = member->client}))->is_working = true;
     } else if (member != NULL && member->answered.frame == message->info.at.frame) {
@@ -55,7 +60,10 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
 }
 
-/* Connect workers, MirrorMaker ("a->b") and Schema Registry do not consume. Mid-stream, only their IDs show that. */
+/*
+ * Returns whether the member may own partitions. If no join or assignment was captured, its ID is used to exclude
+ * Connect workers, MirrorMaker ("a->b") and Schema Registry, whose groups do not consume.
+ */
 static bool may_have_partitions(const struct kafka_member *member)
 {
     if (member->join != NULL || member->assignment != NULL) {
@@ -73,7 +81,7 @@ static struct host *get_host(struct kafka_lru *hosts, const struct kafka_tcp *tc
     return kafka_lru_get(hosts, &key);
 }
 
-/* Returns whether the capture has nothing but one host, and no sign of a second broker. */
+/* Returns whether the capture has at most one client host, and no Metadata response listed several brokers. */
 static bool is_single_path(const struct kafka_lru *clients, const struct kafka_lru *hosts)
 {
     for (const struct client *each = NULL; (each = kafka_lru_next(clients, each)) != NULL;) {
@@ -84,7 +92,7 @@ static bool is_single_path(const struct kafka_lru *clients, const struct kafka_l
     return kafka_lru_next(hosts, kafka_lru_next(hosts, NULL)) == NULL;
 }
 
-/* Otherwise, only a capture that shows a host's traffic with several brokers would also show its Fetch requests. */
+/* Returns a map of the client hosts, with whether each exchanged messages with several brokers. */
 static struct kafka_lru *list_hosts(const struct kafka_finding_report *report)
 {
     struct kafka_lru *hosts = kafka_lru_new_totals(report->scope, sizeof(struct host));

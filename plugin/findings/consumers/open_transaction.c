@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds transactions that keep read_committed consumers waiting at one last stable offset (KIP-98). */
+/*
+ * Finds transactions that keep read_committed consumers waiting at one last stable offset (KIP-98). It merges the
+ * consumers' waits (history->blocks) by offset, and takes each partition's longest one of at least MIN_DURATION. The
+ * transaction log identifies the blocking transaction. That is exempt if it committed, blocked for less than its
+ * timeout, and its producer may have kept writing. The finding is only a note, unless the transaction did not commit
+ * and its producer disconnected, fell silent or exceeded the timeout.
+ */
 #include "findings/detector.h"
 #include "history/close.h"
 #include "history/fetch/blocked.h"
@@ -8,7 +14,7 @@
 
 #define MIN_DURATION (15000 * KAFKA_MILLISECOND)
 
-/* A failover delays a transaction's markers. A block that ended with few offsets waiting must last twice as long. */
+/* A block that ended with fewer offsets waiting must last twice as long, because a failover delays markers. */
 #define FEW_OFFSETS 20
 
 /* The default of transaction.timeout.ms. A shorter transaction that commits is routine. */
@@ -91,7 +97,7 @@ static void match_owner(void *partitions, const struct kafka_partition *at, int6
     }
 }
 
-/* If the producer is not in the capture, any record in the partition may be one of its own. */
+/* Returns whether the producer may have kept writing. If its writes were not captured, any log growth counts. */
 static bool may_be_active(const struct kafka_lru *writes, const struct partition *partition)
 {
     const struct kafka_block *block = partition->longest.block;
@@ -144,7 +150,7 @@ static bool describe_fault(const struct kafka_finding_report *report, struct kaf
             kafka_evidence_add_frame(&finding->evidence, closed.frame);
             return true;
         }
-        /* A producer with long transactions and little input is silent too. */
+        /* Compare with the previous transaction: a producer with long transactions and little input is also silent. */
         if (find_previous_duration(owner) < silence / SILENCE_FACTOR) {
             kafka_finding_observe(report, finding,
                                   "Its producer wrote nothing for %s, and its previous transaction took %s",

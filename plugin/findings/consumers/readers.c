@@ -1,4 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Builds the state in readers.h. Fetch responses update a reader's position, rewinds and lag trend. Acknowledged writes
+ * and Fetch responses sample the log's end, at most once per MARK_INTERVAL. Commits and offset lookups update the
+ * committed offset. If that advances, the time that records waited counts as the usual commit interval, or as a pause
+ * if it reaches MIN_PAUSE and PAUSE_FACTOR times that interval. If it falls, track_lower_commit() infers the origin.
+ */
 #include "findings/consumers/readers.h"
 #include "net/connections.h"
 
@@ -23,7 +29,7 @@ struct input {
     const struct kafka_group *group; /* of a commit or a lookup */
     int64_t offset;                  /* the first one fetched or written, or the committed one */
     int64_t end;                     /* of the log; for a response, as far as the consumer may read */
-    /* Of a response: */
+    /* The remaining members apply only to a response. */
     int64_t position;
     int64_t data_end;
     uint32_t batches;
@@ -98,7 +104,7 @@ static void repeat(struct kafka_repetition *repetition, int64_t offset, const st
     repetition->last = *at;
 }
 
-/* Some applications commit the offset of the last record instead of the next one. */
+/* Returns whether received records await a commit. Allows for applications that commit the last record's offset. */
 static bool has_uncommitted(const struct kafka_reader_state *reader)
 {
     return reader->data_end > 0 && reader->data_end - 1 > reader->committed.offset;
@@ -112,7 +118,7 @@ static void track_trend(const struct kafka_readers *state, const struct kafka_re
     struct kafka_fetch_trend *trend =
         lag > 0 ? kafka_lru_get(state->trends, &key) : kafka_lru_find(state->trends, &key);
 
-    /* Neither the initial lag nor a seek is growth. */
+    /* Do not count the initial lag or a seek as growth. */
     if (trend == NULL || reader->position != input->offset || reader->end < 0) {
         return;
     }
@@ -191,7 +197,7 @@ static void track_response(const struct kafka_readers *state, struct kafka_reade
         reader->first = response->at;
         log->joined_frame = response->at.frame;
     }
-    /* A member also takes over a partition that it has read before. */
+    /* Treat a forward jump as a new start, because a member may take back a partition that it read before. */
     log->joined_frame = input->offset > reader->position ? response->at.frame : log->joined_frame;
     reader->is_shared |= is_concurrent(reader, response);
     if (input->offset >= 0) {
@@ -222,7 +228,7 @@ static void track_lower_commit(struct kafka_consumer *consumer, const struct kaf
     struct kafka_rewind rewind = {
         reader->partition, response->client, reader->committed, {input->offset, response->at}, KAFKA_REWIND_MEMBER};
 
-    /* Concurrent requests have no order, and another broker may belong to another cluster. */
+    /* Ignore another broker, which may be in another cluster, and a lookup that was concurrent with the commit. */
     if (reader->coordinator == NULL ||
         !kafka_peers_equal(&reader->coordinator->broker, &response->connection->broker) ||
         (input->kind == LOOKUP && response->exchange->request_frame < reader->committed.at.frame)) {
@@ -237,7 +243,7 @@ static void track_lower_commit(struct kafka_consumer *consumer, const struct kaf
     } else if (reader->client == NULL || !kafka_reader_is_visible(reader, reader->committed_since.frame)) {
         rewind.origin = KAFKA_REWIND_UNKNOWN;
     } else if (reader->rewinds.last.frame > reader->committed.at.frame && reader->rewinds.offset <= input->offset) {
-        /* A running application that seeks does so on purpose. */
+        /* Ignore a seek without a reconnect, because a running application seeks on purpose. */
         if (!reader->has_reconnected) {
             return;
         }
@@ -319,7 +325,7 @@ static void process(void *context, const void *data)
     }
     if (input->kind == RESPONSE) {
         consumer->fetched = input->message.at;
-        /* The commit that follows a seek may precede the Fetch request. */
+        /* Reclassify the rewind as a seek if the consumer now fetches from that offset. The commit may come first. */
         if (consumer->rewind.origin == KAFKA_REWIND_MEMBER && consumer->rewind.partition == reader->partition &&
             consumer->rewind.to.offset == input->offset && input->offset < reader->position &&
             reader->connection == input->message.connection) {
@@ -379,7 +385,7 @@ static void on_fetch_request(const struct kafka_readers *state, const struct kaf
 {
     const struct kafka_fetch_parameters *fetch = &kafka_contents(request)->fetch;
 
-    /* The response to a full request lists all partitions, but one that was captured first is not analyzed. */
+    /* Skip a full request, whose response lists all partitions, unless that was captured first and not analyzed. */
     if ((fetch->epoch <= 0 && !request->exchange->is_answered_early) ||
         !kafka_exchange_state(request)->fetch.is_consumer) {
         return;
@@ -404,7 +410,7 @@ void kafka_readers_on_message(void *state, const struct kafka_decoded *message)
         on_fetch_request(state, message);
     } else if (message->info.is_request && group != NULL &&
                (api_key == KAFKA_API_TXN_OFFSET_COMMIT || api_key == KAFKA_API_OFFSET_FETCH)) {
-        /* The end of the transaction may go to another broker, and a lookup may find no offset. */
+        /* Use the request, because EndTxn may go to an uncaptured broker, and a lookup may find no offset. */
         KAFKA_FOR_EACH_ITEM (item, message) {
             add(state, (struct input){kafka_occurrence_in(message, item->partition),
                                       api_key == KAFKA_API_OFFSET_FETCH ? LOOKUP : STAGED_COMMIT, group,
@@ -446,7 +452,7 @@ void kafka_readers_on_set(void *state, const struct kafka_decoded *message, cons
         .end = reads_committed ? set->last_stable_offset : set->high_watermark,
         .position = set->fetch_offset,
         .data_end = -1,
-        /* The position is unknown after records that the capture truncated. */
+        /* Treat truncated records as an error, because the position after them is unknown. */
         .has_error = set->error != 0 || set->high_watermark < 0 || cursor.captured < cursor.limit,
         .is_in_session = kafka_contents(message)->fetch.session_id != 0,
         .is_crowded_out = message->exchange->api_version >= KAFKA_FIRST_SOFT_LIMIT_VERSION &&

@@ -13,7 +13,7 @@
 /* From this Fetch version on, a broker returns the first batch even if it exceeds the limits (KIP-74). */
 #define KAFKA_FIRST_SOFT_LIMIT_VERSION 3
 
-/* Something that keeps happening at one offset. */
+/* Repeated occurrences of an event at one offset. */
 struct kafka_repetition {
     int64_t offset;
     uint32_t count;
@@ -27,15 +27,15 @@ struct kafka_reader_state {
     const struct kafka_client *client;         /* that fetched last; NULL if there are only commits */
     const struct kafka_connection *connection; /* of its latest Fetch request, or NULL */
     const struct kafka_exchange *exchange;     /* that request, or NULL */
-    struct kafka_frame_time first;             /* Fetch response */
+    struct kafka_frame_time first;             /* the first Fetch response */
     struct kafka_frame_time seen;              /* the latest Fetch response that listed the partition */
-    struct kafka_frame_time forgotten;         /* since when the fetch session has lacked it */
+    struct kafka_frame_time forgotten;         /* when it was removed from the fetch session */
     uint32_t seek_frame;                       /* latest request below `committed` whose response was captured first */
     uint32_t delivery_frame;                   /* of the latest batch, or 0 */
     int64_t position;                          /* after the latest batch received */
-    int64_t data_end;                          /* the same, without markers and aborted batches */
-    int64_t highest;                           /* position so far */
-    int64_t end;                               /* up to which the consumer could read, in the latest response */
+    int64_t data_end;                          /* like `position`, without markers and aborted batches */
+    int64_t highest;                           /* the highest position so far */
+    int64_t end;                               /* end of the readable log in the latest response */
     uint32_t end_frame;                        /* of the response that first had this `end` */
     bool is_in_session; /* the broker may omit the partition from responses while nothing changes */
     bool has_error;     /* in the latest response */
@@ -46,7 +46,7 @@ struct kafka_reader_state {
     int64_t reread;                  /* offsets received more than once */
     uint32_t repeated_last;          /* restarts at a commit that is the offset of the last record received */
     bool has_moved_on;               /* it has committed or resumed beyond rewinds.offset */
-    bool has_reconnected;            /* for one of `rewinds` */
+    bool has_reconnected;            /* one of `rewinds` used a new connection */
 
     uint32_t batches;
     uint8_t codecs;             /* bit set of those received */
@@ -54,12 +54,12 @@ struct kafka_reader_state {
     int64_t new_codec_offset;
 
     struct kafka_mark committed;
-    int64_t first_lag;                          /* behind `end`, at the first commit for which that was known */
-    struct kafka_frame_time committed_since;    /* when that offset was first seen */
+    int64_t first_lag;                          /* committed lag relative to `end`, when first known */
+    struct kafka_frame_time committed_since;    /* when the committed offset was first seen */
     const struct kafka_client *committer;       /* that sent the latest OffsetCommit request, or NULL */
     const struct kafka_connection *coordinator; /* of the latest OffsetCommit response, or NULL */
     struct kafka_frame_time pending;            /* since when received records have waited for the commit to advance */
-    struct kafka_repetition pause;              /* the longest unusual such wait that has ended; `count` is 0 or 1 */
+    struct kafka_repetition pause;              /* the longest unusual wait that has ended; `count` is 0 or 1 */
 };
 
 /* A committed offset that was replaced by a lower one. */
@@ -81,12 +81,12 @@ struct kafka_rewind {
 struct kafka_consumer {
     struct kafka_frame_time advanced; /* when a commit last advanced */
     int64_t commit_interval;          /* the longest usual time for records to be committed, in nanoseconds; or 0 */
-    int64_t longest_gap;              /* between advancing commits, in any partitions; likewise */
+    int64_t longest_gap;              /* nanoseconds between advancing commits in any partitions; or 0 */
     struct kafka_frame_time fetched;  /* the latest Fetch response with a partition */
     struct kafka_frame_time started;  /* the first lookup of its offsets, if that preceded all fetching */
     uint32_t rewind_count;            /* responses that showed a lower commit, in any partitions */
     struct kafka_evidence rewound;
-    struct kafka_rewind rewind; /* the first of the most suspicious origin */
+    struct kafka_rewind rewind; /* the first one with the highest `origin` */
 };
 
 /* The lag of a consumer's fetch positions. */

@@ -1,5 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Checks that consumers move forward: they read all partitions, once, and keep up with the log. */
+/*
+ * Evaluates the state in readers.h. Besides stalls (stalls.c), it reports:
+ * - Growing lag, unless lag_growing.c reported it: the fetch lag rises steadily (trend.c), or the committed lag has
+ *   doubled and the commits trail the log by MIN_TRAIL.
+ * - New partitions: the first write came MIN_HEAD_START or more after the consumer started, and neither a reader nor a
+ *   rebalance followed for at least MIN_UNNOTICED.
+ * - Reread records: a group that rebalanced and never advanced a commit received MIN_REREAD offsets again, or a group's
+ *   restarts repeated the last record MIN_REPEATED_LAST times.
+ * - Committed offsets that went backward.
+ */
 #include "findings/consumers/stalls.h"
 #include "model/partitions.h"
 
@@ -10,11 +19,11 @@
 #define MIN_SMALL_LAG 10
 #define MIN_TRAIL     (20000 * KAFKA_MILLISECOND)
 
-/* For a partition to count as added, and then as overlooked. */
+/* A partition is new if first written MIN_HEAD_START after the consumer began, and overlooked after MIN_UNNOTICED. */
 #define MIN_HEAD_START (5000 * KAFKA_MILLISECOND)
 #define MIN_UNNOTICED  (20000 * KAFKA_MILLISECOND) /* twice this for a warning */
 
-/* Bounds the time: only this many partitions after the highest that a consumer reads are examined. */
+/* Only this many partitions after the highest one that a consumer reads are examined, to bound the run time. */
 #define MAX_NEW_PARTITIONS 64
 
 /* The sums over a consumer's partitions of one topic. */
@@ -61,7 +70,7 @@ static void report_rewind(struct kafka_finding_report *report, const struct kafk
     finding->count = consumer->rewind_count;
 }
 
-/* With correct commits, a restart repeats only what was in progress. */
+/* Reports a group that received records again because its commits are missing or off by one. */
 static void report_reread(struct kafka_finding_report *report, const struct topic *topic,
                           const struct kafka_consumer *consumer)
 {
@@ -93,7 +102,7 @@ static void report_reread(struct kafka_finding_report *report, const struct topi
     finding->count = MAX(topic->reread, topic->repeated_last);
 }
 
-/* Returns the log of a partition that was first written well after the consumer had settled, or NULL. */
+/* Returns the log of a partition that was first written well after the consumer started and is unread, or NULL. */
 static const struct kafka_log_growth *find_new_log(const struct kafka_readers *state,
                                                    const struct kafka_reader_state *reader,
                                                    const struct kafka_partition *partition)
@@ -105,7 +114,7 @@ static const struct kafka_log_growth *find_new_log(const struct kafka_readers *s
         (group != NULL && group->changed.frame > log->created.frame)) {
         return NULL;
     }
-    /* In a new topic, all partitions start at once. */
+    /* Measure from the first write to the reader's partition if later: a new topic's partitions all start at once. */
     const struct kafka_log_growth *old =
         kafka_lru_find(state->logs, &(struct kafka_key){.partition = reader->partition});
     const struct kafka_frame_time *settled =
@@ -116,7 +125,7 @@ static const struct kafka_log_growth *find_new_log(const struct kafka_readers *s
                : NULL;
 }
 
-/* Any member would see the rebalance that assigns new partitions. */
+/* Reports new partitions that are not read. Any captured member would have seen a rebalance that assigned them. */
 static void report_new_partitions(const struct kafka_readers *state, struct kafka_finding_report *report,
                                   const struct topic *topic)
 {
@@ -188,7 +197,7 @@ static void report_topics(const struct kafka_readers *state, struct kafka_findin
     }
 }
 
-/* On a quiet topic, records can be very late although the lag is too small for a trend. */
+/* Reports commits that trail the log by MIN_TRAIL. On a quiet topic, that lag may be too small for a trend. */
 static void report_trailing(const struct kafka_readers *state, struct kafka_finding_report *report,
                             struct kafka_lru *reported)
 {
@@ -211,8 +220,7 @@ static void report_trailing(const struct kafka_readers *state, struct kafka_find
             kafka_describe_consumer(report, &subject), kafka_describe_duration(report, trail),
             kafka_describe_partition(report, each->partition));
         kafka_finding_observe(report, finding, "Its lag grew from %" PRId64 " to %" PRId64, each->first_lag, lag);
-        /* A consumer that processes long batches is behind for much of the time. One that drains a partition at a time
-         * is steady overall. */
+        /* Warn only if the consumer commits often, in any partition, because long batches also cause lag. */
         const struct kafka_consumer *consumer = kafka_lru_find(state->consumers, &key);
         bool is_steady =
             consumer != NULL && ((consumer->commit_interval > 0 && consumer->commit_interval < MIN_TRAIL) ||
@@ -223,7 +231,7 @@ static void report_trailing(const struct kafka_readers *state, struct kafka_find
     }
 }
 
-/* Commits show lag better than fetch positions do, but may be missing or use the topic's other form. */
+/* Reports growing lag that lag_growing.c missed, as when commits are not captured or use the topic's other form. */
 static void report_trends(const struct kafka_readers *state, struct kafka_finding_report *report)
 {
     struct kafka_lru *reported = kafka_lru_new_totals(report->scope, 0);

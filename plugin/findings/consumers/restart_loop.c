@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds groups that keep resuming at one committed offset, receive its record, and do not get past it. */
+/*
+ * Finds groups that keep resuming at one committed offset, receive its record, and do not get past it. An attempt is an
+ * OffsetFetch response followed by a delivery from that offset to the same client. It is a reconnect if the lookup used
+ * a new connection and the client closed the previous one. MIN_RECONNECTS at one offset make a loop, or
+ * MIN_RECONNECTS_IF_ENDED if the committed offset moved later. Each group gets one finding, for the partitions with the
+ * most attempts. Ongoing loops take precedence.
+ */
 #include "findings/detector.h"
 #include "net/connections.h"
 
-/* A rolling restart can cause a few repeats, after which the group moves on. */
+/* A loop that has ended needs more reconnects, because a rolling restart can cause a few. */
 #define MIN_RECONNECTS          2
 #define MIN_RECONNECTS_IF_ENDED 4
 #define MAX_LISTED              4
@@ -62,7 +68,7 @@ static void move_to(struct partition *partition, int64_t offset)
     partition->current = (struct loop){.offset = offset};
 }
 
-/* Markers and aborted records never reach the application, so many clients do not commit past them. */
+/* Returns whether the entry reaches the application. Many clients do not commit past markers and aborted records. */
 static bool is_delivered(const struct kafka_entries *entries)
 {
     const struct kafka_batch *batch = &entries->entry.batch;
@@ -162,7 +168,7 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
 
 /* The partitions of a group with the most attempts. The others are merely fetched again along with them. */
 struct suspects {
-    const struct kafka_key *key; /* of the first */
+    const struct kafka_key *key; /* of the first partition */
     const struct loop *loop;
     uint32_t count;
     struct kafka_sole_topic topic;

@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds share groups (KIP-932) whose records are released, rejected or left to expire, rather than accepted. */
+/*
+ * Finds share groups (KIP-932) whose records are released, rejected or left to expire, rather than accepted. It tracks
+ * the acquisitions, redeliveries and acknowledgments of each partition, and picks each group's worst (rank()). The
+ * group is reported if that partition got INVALID_RECORD_STATE, delivered a record MIN_DELIVERIES times, or still holds
+ * records after LOCK_DURATION. It is also reported if at least MIN_RECORDS, and one in MIN_FRACTION of its acquired
+ * records, were redelivered, released or rejected.
+ */
 #include "findings/detector.h"
 #include "model/progress.h"
 #include "net/connections.h"
 
-/* Occasional releases and rejections are how applications handle failures. */
+/* These minimums allow for occasional releases and rejections, which are normal error handling. */
 #define MIN_RECORDS    10
 #define MIN_FRACTION   5 /* a fifth */
 #define MIN_DELIVERIES 4
@@ -16,7 +22,7 @@ struct partition {
     const struct kafka_client *client;
     int64_t redelivered;
     int16_t deliveries;           /* the highest delivery count */
-    int64_t offset;               /* that had it */
+    int64_t offset;               /* the first offset with that count */
     struct kafka_frame_time held; /* the first acquisition since the latest acknowledgment; frame 0 if there is none */
     int64_t late;                 /* nanoseconds from an acquisition to an acknowledgment that failed, or -1 */
     uint32_t failures;

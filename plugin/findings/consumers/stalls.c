@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds consumers that do not advance. find_facts() describes each reader, and the rules in decide() judge it. */
+/*
+ * Finds consumers that do not advance. For each reader (one consumer in one partition), find_facts() determines its
+ * status at the end of the capture, and how long it has gone without fetching or committing. decide() then takes the
+ * first rule whose condition holds and whose period is long enough. Most rules exempt a reader whose status is
+ * UNCERTAIN, as after missing messages. Some exempt short jobs, or consumers whose commits still advance. Each consumer
+ * gets one finding, for the partition with the strongest symptom and, among those, the longest period.
+ */
 #include "findings/consumers/stalls.h"
 
 #include "history/close.h"
@@ -12,7 +18,7 @@
 #define MIN_STUCK (10 * SECOND) /* of fetching without progress */
 #define MIN_STALL (20 * SECOND)
 
-/* Without a usual commit interval to compare with. Kafka Streams commits every 30 s. */
+/* The commit deadline if the usual commit interval is unknown. Kafka Streams commits every 30 s. */
 #define MIN_UNCOMMITTED (40 * SECOND)
 #define INTERVAL_FACTOR 3
 
@@ -22,7 +28,7 @@
 #define MIN_RESPONSES 3
 #define MIN_REWINDS   3
 
-/* From the weakest evidence to the strongest. */
+/* The symptoms of a stall, from the weakest evidence to the strongest. */
 enum symptom { NONE, PAUSED, UNCOMMITTED, STOPPED, IGNORED, UNFETCHED, HIDDEN, LOOPING, STUCK };
 
 struct period {
@@ -40,7 +46,7 @@ struct facts {
         RUNNING,
     } status;
     const struct kafka_client *holder; /* that should fetch the partition instead of the reader's client, or NULL */
-    bool is_retrying;                  /* it has not got beyond the offset that it returns to, and is not a tool */
+    bool is_retrying;                  /* it has not passed the offset that it returns to, and is not a tool */
     bool is_working;                   /* its commits advance */
     bool is_waiting;                   /* for the response to a Fetch request */
     bool has_work;                     /* records are unread or uncommitted */
@@ -54,7 +60,7 @@ struct facts {
     struct period hidden;      /* the high watermark has stayed below acknowledged writes */
     struct period unfetched;   /* it has had a reason to fetch */
     struct period uncommitted; /* received records have waited for a commit */
-    int64_t max_wait;          /* for which a long poll may withhold records */
+    int64_t max_wait;          /* nanoseconds that a long poll may withhold records */
     int64_t commit_deadline;
 };
 
@@ -92,7 +98,7 @@ static struct period period_of(const struct kafka_repetition *repetition)
     return (struct period){repetition->first, kafka_time_between(&repetition->first.time, &repetition->last.time)};
 }
 
-/* A period does not count if the capture has missed messages of the reader's client during it. */
+/* Returns the period from `since` to the end of the capture. Its duration is 0 if the client's messages were missed. */
 static struct period until_now(const struct context *context, struct kafka_frame_time since)
 {
     return (struct period){since, kafka_reader_is_visible(context->reader, since.frame) ? age(context, &since) : 0};
@@ -109,14 +115,14 @@ static struct kafka_frame_time find_unread(const struct context *context)
     const struct kafka_reader_state *reader = context->reader;
     const struct kafka_log_growth *log = find_log(context);
 
-    /* A consumer that began later may have taken over. */
+    /* Exempt a reader without a group if another consumer began later, because that one may have taken over. */
     if (log == NULL || reader->position < 0 || (context->group == NULL && log->joined_frame > reader->seen.frame)) {
         return (struct kafka_frame_time){0};
     }
     if (reader->end > reader->position) {
         return reader->seen;
     }
-    /* An open transaction keeps a read_committed consumer from seeing new records. */
+    /* Ignore log growth while an open transaction hides new records from a read_committed consumer. */
     bool is_blocked = reader->end < kafka_partition_watermark(reader->partition, reader->seen.frame).offset;
     return kafka_log_find_growth(is_blocked ? NULL : log, reader->position, reader->seen.frame);
 }
@@ -154,14 +160,14 @@ static struct kafka_frame_time find_uncommitted(const struct context *context)
     if (context->group == NULL || reader->pending.frame == 0 || !kafka_reader_shows_commits(reader)) {
         return (struct kafka_frame_time){0};
     }
-    /* The commits may use the topic's other form. */
+    /* Assume that later commits cover this partition, because they may use the topic's other form (name or ID). */
     if (reader->committed.offset < 0 && context->consumer->advanced.frame > reader->delivery_frame) {
         return (struct kafka_frame_time){0};
     }
     return reader->committed.offset >= 0 ? reader->pending : later(reader->pending, context->consumer->advanced);
 }
 
-/* A consumer that still commits may be working through records that it fetched ahead. */
+/* Returns whether the commits advanced recently. If so, the consumer may be processing prefetched records. */
 static bool is_working(const struct context *context)
 {
     const struct kafka_reader_state *reader = context->reader;
@@ -180,7 +186,7 @@ static struct kafka_frame_time find_unfetched(const struct context *context)
     bool is_forgotten = reader->forgotten.frame != 0;
     struct kafka_frame_time since = context->group != NULL && is_forgotten ? reader->forgotten : find_unread(context);
 
-    /* A member that is not stalled keeps fetching even if there are no new records. */
+    /* Count from the last fetch even without new records, because a healthy member keeps fetching. */
     if (since.frame == 0 && context->group != NULL &&
         (reader->client->last_fetch.frame < reader->connection->response_frame ||
          kafka_tcp_close_info(reader->connection).by_client)) {
@@ -189,7 +195,7 @@ static struct kafka_frame_time find_unfetched(const struct context *context)
     return since;
 }
 
-/* The reader is at the high watermark and keeps fetching, but writes beyond it were acknowledged long ago. */
+/* Returns the period in which the reader kept fetching at a high watermark that was below acknowledged writes. */
 static struct period find_hidden(const struct context *context)
 {
     const struct kafka_reader_state *reader = context->reader;
@@ -199,7 +205,7 @@ static struct period find_hidden(const struct context *context)
         reader->is_in_session && reader->forgotten.frame == 0 && connection->full_fetch_frame <= reader->seen.frame;
     int64_t duration = kafka_time_between(&since.time, is_polled ? &connection->fetch_time : &reader->seen.time);
     const struct kafka_log_growth *log = find_log(context);
-    /* A topic with the same name may be in another cluster. */
+    /* Require the same broker or host for writes and reads, because another cluster may have the same topic name. */
     bool is_hidden = since.frame != 0 && log->leader != NULL &&
                      (kafka_peers_equal(log->leader, &connection->broker) ||
                       log->leader->known.host == connection->broker.known.host) &&
@@ -221,7 +227,7 @@ static bool has_moved_away(const struct context *context)
                            &(struct kafka_key){.client = reader->client, .number = leadership->leader}) == NULL);
 }
 
-/* The consumer stopped fetching before the capture began, but repeats its commit. Markers may follow that offset. */
+/* Returns the period in which the consumer repeated its commit while the log grew. Allows one offset for a marker. */
 static struct period find_ignored(const struct context *context)
 {
     const struct kafka_reader_state *reader = context->reader;
@@ -241,7 +247,7 @@ static enum status find_status(const struct context *context, const struct kafka
         has_moved_away(context)) {
         return UNCERTAIN;
     }
-    /* A fetch that was in flight is still answered after the partition is revoked. */
+    /* Compare with the request's frame, because a fetch in flight is still answered after a revocation. */
     if (context->group != NULL && context->group->changed.frame > reader->exchange->request_frame &&
         (owner == NULL || owner->client != reader->client)) {
         return REASSIGNED;
@@ -268,7 +274,7 @@ static struct facts find_facts(const struct context *context)
     return (struct facts){
         .status = find_status(context, owner),
         .holder = owner != NULL ? owner->client : NULL,
-        /* Tools read the same records on a new connection each time. */
+        /* Exempt tools, which read the same records on a new connection each time. */
         .is_retrying = !reader->has_moved_on && !reader->is_shared &&
                        (!reader->has_reconnected || reader->committed.offset == reader->rewinds.offset),
         .is_working = is_working(context),
@@ -290,7 +296,7 @@ static struct facts find_facts(const struct context *context)
     };
 }
 
-/* The first rule wins whose condition holds and whose period has lasted for its minimum. */
+/* Returns the stall for the first rule whose condition holds and whose period has reached its minimum. */
 static struct stall decide(const struct kafka_reader_state *reader, const struct facts facts)
 {
     int64_t resume_offset = reader->committed.offset >= 0 ? reader->committed.offset : reader->position;

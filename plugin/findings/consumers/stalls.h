@@ -5,7 +5,7 @@
 
 #include "findings/consumers/readers.h"
 
-/* Adds at most one finding per consumer, and states what the check covered. */
+/* Adds at most one finding per consumer. */
 void kafka_stalls_report(const struct kafka_readers *state, struct kafka_finding_report *report);
 
 #endif

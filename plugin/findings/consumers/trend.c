@@ -1,4 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Keeps the lowest lag of each interval, which removes the sawtooth of periodic commits. A rise runs from one of these
+ * samples to the highest, and must last for MIN_DURATION. Its growth must reach KAFKA_MIN_LAG_GROWTH and a tenth of the
+ * offsets consumed. Each quarter's minimum must exceed the previous one by a tenth of the growth. The rise is ignored
+ * if the lag has since fallen by more than a quarter of the growth, or if too much of the growth is only assumed.
+ */
 #include "findings/consumers/trend.h"
 
 #include <glib.h>

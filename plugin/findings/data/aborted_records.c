@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* aborted-records-delivered: a consumer received the records of a transaction, and then its abort marker (KIP-98). */
+/*
+ * aborted-records-delivered: a consumer received the records of a transaction, and then its abort marker (KIP-98). The
+ * records of each open transaction are counted by client, partition and producer ID, except those that the client is
+ * told to discard. An abort marker adds them to the total for the client and topic. The finding is an error with
+ * read_committed, and otherwise a note.
+ */
 #include "findings/detector.h"
 #include "wire/record/control.h"
 
@@ -7,7 +12,7 @@
 struct records {
     struct kafka_evidence evidence;
     int64_t count;
-    int64_t end; /* a record that is fetched again counts once */
+    int64_t end; /* the offset after the last one counted, so that refetched records count once */
     bool reads_committed;
 };
 
@@ -55,7 +60,7 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     const struct kafka_client *client = message->sender->client;
     struct records *open = kafka_lru_get(
         state->open, &(struct kafka_key){.client = client, .partition = set->partition, .number = batch->producer_id});
-    /* The marker of an earlier transaction may not have been captured, or fetched. */
+    /* Restart the count after lost data or a batch listed as aborted, because a marker may have been missed. */
     if (message->connection->lost_frame > open->evidence.first.frame ||
         kafka_record_status(set, batch->base_offset).status == KAFKA_STATUS_ABORTED) {
         *open = (struct records){.end = open->end};

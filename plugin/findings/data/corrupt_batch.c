@@ -3,14 +3,14 @@
 #include "findings/detector.h"
 #include "wire/schema/errors.h"
 
-/* A log file can have defects although its batches are readable. Each is reported separately. */
+/* The kinds of defect, which are reported separately. The last two apply only to log files. */
 enum defect { BAD_BATCH, BAD_OFFSET, BAD_INDEX };
 
 /* The corrupt batches of a partition: either those of one producer, or those in the log. */
 struct corruption {
     const struct kafka_broker_peer *broker; /* NULL in a log file */
-    int64_t offset;                         /* of the first, or -1 */
-    const char *reason;                     /* of the first */
+    int64_t offset;                         /* of the first batch, or -1 */
+    const char *reason;                     /* why the first batch is corrupt */
     int64_t count;
     struct kafka_evidence evidence;
 };

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * acked-records-lost, from the consumer's side: the leader epoch of records that it received ends before them
- * (KIP-320), or their offsets return with a later epoch (KIP-101).
+ * (KIP-320), or their offsets return with a later epoch (KIP-101). The first shows in OffsetForLeaderEpoch. The second
+ * counts only on another connection, and not at offset 0. If the old epoch later continues and no leader confirmed the
+ * loss, the client is assumed to read several clusters and is exempt.
  */
 #include "findings/detector.h"
 
@@ -51,7 +53,7 @@ static void track_batch(struct reader *reader, const struct input *batch)
         !reader->is_confirmed) {
         reader->is_ambiguous = true;
     }
-    /* Offset 0 is more likely a topic that was created again. */
+    /* Treat reused offsets with a later epoch as a truncation, except offset 0, which suggests a recreated topic. */
     if (batch->epoch > reader->epoch && batch->first < reader->end && batch->first > 0 &&
         reader->connection != batch->message.connection) {
         truncate_reader(reader, batch, batch->first);
@@ -125,7 +127,7 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     }
 }
 
-/* A truncation is reported once, however many producers and consumers saw it. */
+/* Reports each truncation once, however many producers and consumers saw it. */
 static void report_losses(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * acked-records-lost, from the producer's side: offsets that one leader acknowledged are assigned again, or that leader
- * must truncate them when it becomes a follower (KIP-595).
+ * must truncate them when it becomes a follower (KIP-595). Each partition keeps up to MAX_RUNS ranges of acknowledged
+ * offsets. A loss is recorded if a client gets one of its offsets again for a different batch on another connection, or
+ * if a Fetch response gives the old leader a diverging offset. All that the old leader acknowledged from that offset on
+ * counts as lost. Recreated topics are exempt. The loss is withdrawn if the old connection continues the old log, which
+ * indicates two clusters.
  */
 #include <string.h>
 
 #include "findings/detector.h"
 
-/* Per partition. Recent acknowledgments remain separate runs, so that the evidence starts at the first lost one. */
+/* Limits per partition. Recent runs are not merged, so that the evidence starts at the first lost acknowledgment. */
 #define MAX_RUNS    4096
 #define RECENT_RUNS 1024
 #define MERGED_RUNS 2048
@@ -38,7 +42,7 @@ struct loss {
     const struct kafka_connection *witness;   /* whose acknowledgment was contradicted */
     const struct kafka_connection *successor; /* whose response contradicted it */
     int64_t truncation;                       /* the offset in that response */
-    bool is_divergence;                       /* that was a Fetch response */
+    bool is_divergence;                       /* the successor sent a Fetch response */
     int64_t count;
     bool is_lower_bound;
     bool has_several_clients;
@@ -131,7 +135,7 @@ static void check_overlap(struct state *state, const struct kafka_occurrence *re
         const struct run *old = &log->runs[i];
         if (old->connection == run->connection) {
             if (old->end > run->first && !response->exchange->is_late) {
-                log->count = 0; /* The broker stayed up, so the topic was created again. */
+                log->count = 0; /* Assume a recreated topic, because the broker stayed up. */
                 log->end = 0;
                 return;
             }
@@ -155,7 +159,10 @@ static bool continues_loss(struct state *state, const struct kafka_occurrence *r
         !kafka_peers_equal(&run->connection->broker, &loss->lost.connection->broker)) {
         return false;
     }
-    /* A client does not return to a deposed leader, but other clients may have stale metadata. */
+    /*
+     * Assume two clusters if the same connection continues, because a client does not return to a former leader.
+     * Otherwise extend the loss, because other clients may have stale metadata.
+     */
     if (response->exchange->request_frame > log->loss_frame && run->connection == loss->witness) {
         log->is_ambiguous = true;
         kafka_lru_remove(state->losses, loss);

@@ -3,6 +3,9 @@
  * offset-reset: a consumer's position is outside the log, and it continues elsewhere. Some clients learn this from
  * OFFSET_OUT_OF_RANGE. Others compare the committed offset with ListOffsets and never provoke an error. The same
  * happens if a consumer no longer finds the offset that it has committed, or restarts without ever committing.
+ * The expected position of each client in a partition comes from an offset lookup, an assignment or a rejected fetch.
+ * is_reset() compares it with the next successful fetch, unless fetches in between may be missing from the capture.
+ * Restarts without a commit come from history/fetch/skips.h. Resets are summed by client, partition and direction.
  */
 #include "findings/detector.h"
 #include "history/fetch/skips.h"
@@ -17,7 +20,7 @@ struct position {
     struct kafka_frame_time at;
     const struct kafka_group *group;         /* that committed the offset, or NULL */
     const struct kafka_connection *rejected; /* where it was out of range, or NULL */
-    const struct kafka_group *successor;     /* in which it then found no offset, or NULL */
+    const struct kafka_group *successor;     /* the group in which it then found no offset, or NULL */
     bool is_member;                          /* the partition had been assigned to a member in the capture */
     bool is_uncommitted;                     /* the group had only fetched up to the offset */
 };
@@ -54,7 +57,7 @@ struct state {
     const struct kafka_model *model;
     struct kafka_backlog *backlog;
     struct kafka_lru *positions; /* by partition and client */
-    struct kafka_lru *commits;   /* likewise */
+    struct kafka_lru *commits;   /* by partition and client */
     struct kafka_lru *resets;    /* by partition, client and direction */
     struct kafka_lru *readers;   /* set of the partitions that each connection has fetched */
 };
@@ -65,9 +68,9 @@ static bool is_reset(const struct position *position, const struct input *fetch)
         return false;
     }
     if (position->rejected != NULL) {
-        /* Without a commit, offset 0 is a way to ask for the beginning. */
+        /* Ignore offset 0 without a commit, which is a way to ask for the beginning. */
         bool has_position = position->offset > 0 || position->group != NULL;
-        /* A member outside the capture may have had the partition since the rejection. */
+        /* Ignore an unknown skip: a member outside the capture may have had the partition since the rejection. */
         return has_position && (fetch->skip == NULL || !fetch->skip->is_unknown);
     }
     bool is_start =
@@ -91,7 +94,7 @@ static void add_reset(const struct state *state, const struct input *fetch, stru
         *reset = (struct reset){position->group, from, to, .times = 1, .successor = position->successor};
         reset->uncommitted = position->is_uncommitted ? fetch->skip : NULL;
     } else if (to > from) {
-        from = CLAMP(reset->last_to, from, to); /* A restart without a commit skips the same offsets again. */
+        from = CLAMP(reset->last_to, from, to); /* Count offsets once, even if each restart skips them. */
     }
     reset->last_to = to;
     reset->total = kafka_add64(reset->total, ABS(to - from));
@@ -102,7 +105,7 @@ static void add_reset(const struct state *state, const struct input *fetch, stru
     kafka_evidence_add(&reset->evidence, &fetch->response.at);
 }
 
-/* Distinguishes the consumer that has this position from others that share its client ID and were reading all along. */
+/* Returns whether the fetch is from the consumer with this position, not another with its ID that was reading. */
 static bool is_same_consumer(const struct state *state, const struct kafka_key *reader, const struct position *position)
 {
     return kafka_lru_find(state->readers, reader) == NULL || reader->connection == position->rejected;
@@ -117,7 +120,7 @@ static void process(void *context, const void *data)
     const struct kafka_key reader = {.partition = response->partition, .connection = response->connection};
     struct position *position = kafka_lru_find(state->positions, &key);
 
-    /* The consumer has continued at the right offset. */
+    /* Drop the position once the consumer commits, or continues at the right offset. */
     if (position != NULL && position->rejected == NULL &&
         (input->is_commit || (input->group == NULL && !input->is_out_of_range && input->offset == position->offset))) {
         kafka_lru_remove(state->positions, g_steal_pointer(&position));
@@ -137,7 +140,7 @@ static void process(void *context, const void *data)
     }
     if (input->group != NULL || input->is_out_of_range) {
         struct position *known = kafka_lru_get(state->positions, &key);
-        /* A rejection lasts until the client finds a different commit. */
+        /* Keep a rejected position until the client finds a different commit. */
         if (known->rejected == NULL || (input->group != NULL && input->offset != known->offset)) {
             *known = input->is_out_of_range ? (struct position){input->offset, response->at, known->group,
                                                                 .rejected = response->connection}
@@ -153,7 +156,7 @@ static void process(void *context, const void *data)
         }
         kafka_lru_remove(state->positions, position);
     } else if (position != NULL && response->exchange->request_frame > position->at.frame) {
-        position->is_member = false; /* The member may have kept the partition, and be ahead of its commit. */
+        position->is_member = false; /* Allow a jump: it may have kept the partition and be past its commit. */
     } else if (input->skip != NULL && input->skip->count > 0 && input->skip->no_commit.frame != 0) {
         add_reset(state, input, key,
                   &(struct position){input->offset - input->skip->count, input->skip->no_commit, input->skip->group,
@@ -176,7 +179,10 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
-/* A member that seeks need not look up its commits. One that was not seen to join may be ahead of them. */
+/*
+ * Queues the known commits of a member's partitions as its positions, because a member that seeks need not look them
+ * up. The member must have been seen to join. Otherwise it may be ahead of its commits.
+ */
 static void track_assignment(const struct state *state, const struct kafka_event *event)
 {
     for (uint32_t i = 0; i < kafka_list_count(event->member->assignment); i++) {
@@ -210,7 +216,7 @@ static void on_event(void *context, const struct kafka_event *event)
     }
 }
 
-/* A lookup that finds no offset is no event. */
+/* Queues the lookups that found no offset, because the model publishes no event for them. */
 static void on_message(void *context, const struct kafka_decoded *message)
 {
     const struct state *state = context;
@@ -235,7 +241,7 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
 
     if (set->origin == KAFKA_SET_FETCH && !set->is_replication && set->fetch_offset >= 0 &&
         (set->error == 0 || is_out_of_range)) {
-        /* The previous leader may be outside the capture. */
+        /* Treat a leader change like missing messages, because the previous leader may be outside the capture. */
         uint32_t unseen_frame =
             MAX(MAX(kafka_drops_frame(&message->sender->client->unreadable), message->connection->lost_frame),
                 kafka_partition_leadership(set->partition)->leader_frame);

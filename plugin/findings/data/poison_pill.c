@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * poison-pill: a key or value does not fit its schema, or lacks the framing of its topic. Resolving the records also
- * collects the baseline (payload/baseline.h) by which later passes classify them.
+ * collects the baseline (payload/baseline.h) by which later passes classify them. Up to LEADING_RECORDS unframed
+ * records at the start of a topic are saved, and classified once framed ones follow. Unknown schema IDs are exempt. So
+ * is missing framing if the client mixes formats (MIN_MIXED_SHARE), or if the final baseline does not expect framing.
+ * Each partition gets at most one finding.
  */
 #include "findings/detector.h"
 #include "payload/baseline.h"
@@ -33,7 +36,7 @@ struct sample {
 
 /* The poison pills of a partition that were either produced or read. */
 struct pills {
-    /* The first one: */
+    /* These members describe the first poison pill. */
     struct kafka_occurrence record;
     int64_t offset; /* if produced, relative to the acknowledged one */
     enum kafka_payload_part part;
@@ -43,7 +46,7 @@ struct pills {
     bool is_unconfirmed;                       /* as in struct kafka_payload */
     const struct kafka_payload_baseline *baseline;
     enum kafka_payload_shape shape;
-    /* All of them: */
+    /* The number of distinct poison pills. */
     int64_t count;
 };
 
@@ -61,7 +64,7 @@ struct partition {
 };
 
 struct state {
-    struct kafka_backlog *backlog; /* of the suspects that are poison pills */
+    struct kafka_backlog *backlog; /* struct suspect, for confirmed poison pills */
     struct kafka_lru *samples;
     struct kafka_lru *partitions;
     struct kafka_lru *counted; /* set of offsets, because clients fetch a poison pill again */
@@ -154,11 +157,11 @@ static bool examine(struct state *state, const struct kafka_decoded *message, co
     bool has_format = payload.is_from_rule || payload.framing.kind != KAFKA_FRAMING_NONE;
     state->sample->resolved[part]++;
     state->sample->has_format[part] |= has_format;
-    /* Plain JSON has no schema that it could violate. */
+    /* Do not count plain JSON as unchecked, because it has no schema to violate. */
     if (has_format || payload.format != KAFKA_PAYLOAD_JSON) {
         kafka_payload_count_unchecked(&input, &payload, &message->history->findings_unchecked);
     }
-    /* A schema that is missing here may well be in the registry. */
+    /* Ignore an unknown schema ID, because the schema may be in the registry. */
     if (kafka_payload_is_poison(payload.problem) && payload.problem != KAFKA_PAYLOAD_UNKNOWN_ID) {
         suspect->pill.problem = payload.problem;
     }
@@ -225,7 +228,7 @@ static void check_part(struct state *state, const struct kafka_decoded *message,
     }
     suspect.pill.record = kafka_occurrence_in(message, set->partition);
     suspect.pill.offset = is_produced ? record->index : record->offset;
-    /* A batch that is sent again has the same checksum. */
+    /* Identify a produced record by its index and its batch's checksum, so that a retry counts once. */
     uint32_t batch = record->v2 != NULL ? entries->entry.batch.crc : entries->entry.legacy_record.crc;
     suspect.identity = is_produced ? ~((record->index & INT32_MAX) << 32 | batch) : record->offset & INT64_MAX;
     if (is_pill) {
@@ -246,7 +249,7 @@ static void on_record(void *state, const struct kafka_decoded *message, const st
     check_part(state, message, entries, record, KAFKA_PART_VALUE);
 }
 
-/* A schema file or rule that no record fits may be the wrong one, such as a schema from another registry. */
+/* Points out that the schema or rule may be the wrong one, if it is unconfirmed or no record fits it. */
 static void check_schema(const struct state *state, const struct kafka_finding_report *report,
                          const struct pills *mismatch, struct kafka_finding *finding)
 {
@@ -282,7 +285,7 @@ static void report_partition(const struct state *state, struct kafka_finding_rep
     const struct pills *pills = is_produced ? &partition->produced : &partition->read;
     int64_t offset = pills->offset;
 
-    /* The first records of a topic may have been the exception. */
+    /* Skip unframed records if the client mixes formats, or if the final baseline does not expect framing. */
     if (partition->mismatch.problem == KAFKA_PAYLOAD_OK &&
         (is_mixed(state, pills) || kafka_baseline_classify(pills->baseline, pills->shape) != KAFKA_PAYLOAD_UNFRAMED)) {
         return;

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* records-reread: a host writes records back to the topic that it read them from, so they are processed without end. */
+/*
+ * records-reread: a host writes records back to the topic that it read them from, so they are processed without end.
+ * Records are matched by a hash of their key and value. A round is a fetch of a record followed by a write of it from
+ * the same host. The host is reported once MIN_RECORDS records of a topic have reached MIN_ROUNDS rounds in a row.
+ * Tombstones and replication are ignored.
+ */
 #include "containers/hash.h"
 #include "findings/detector.h"
 
@@ -7,7 +12,7 @@
 #define WINDOW      16384
 #define SAMPLE_SIZE 20000
 
-/* A few constant records, such as heartbeats, may be repeated on purpose, and retries have a limit. */
+/* These minimums allow for a few constant records, such as heartbeats, and for limited retries. */
 #define MIN_RECORDS 5
 #define MIN_ROUNDS  20
 
@@ -23,8 +28,8 @@ struct topic {
     const struct kafka_client *producer;
     bool is_produced;
     int64_t examined;
-    int64_t looping; /* records */
-    int64_t copies;  /* of those */
+    int64_t looping; /* records that reached MIN_ROUNDS */
+    int64_t copies;  /* writes of those records */
 };
 
 struct state {
@@ -71,7 +76,7 @@ static void on_record(void *context, const struct kafka_decoded *message, const 
     if (known == NULL || record->value.is_null) {
         return;
     }
-    /* A copy that does not follow a delivery has another source. */
+    /* Restart the count if no fetch preceded this write, because the copy then has another source. */
     *known = (struct record){known->is_fetched ? known->rounds + 1 : 0, false};
     if (known->rounds >= MIN_ROUNDS) {
         topic->looping += known->rounds == MIN_ROUNDS;

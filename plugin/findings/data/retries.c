@@ -1,4 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Remembers the last WINDOW distinct produced records by a hash of their content. If the same client sends one to the
+ * same partition again, is_retry() checks whether the earlier attempt failed, went unanswered (for MIN_TIMEOUT, or
+ * until its connection closed), or had a response that the client may have missed. If not, the content is marked as
+ * common and no longer counts. Fetch responses add the offsets at which a retried record is stored.
+ */
 #include "findings/data/retries.h"
 
 #include <string.h>
@@ -31,7 +37,7 @@ void kafka_retries_init(struct kafka_retries *retries, struct kafka_history *his
     retries->count = 0;
 }
 
-/* Covers the partition index, and the key, the value and the headers, which are adjacent. */
+/* Returns a hash of the partition index and the record's key, value and headers, which are adjacent in memory. */
 static int64_t fingerprint(const struct kafka_data_record *record, int32_t partition)
 {
     const int64_t prefix[] = {partition, (int64_t)record->key.length};
@@ -51,11 +57,11 @@ static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited
     if (close.frame != 0 && close.effective_frame < exchange->response_frame) {
         return true;
     }
-    /* A client that has sent many requests since has received the response. */
+    /* Assume that the response arrived if the client resent the record quickly, or has sent many requests since. */
     if (client == NULL || !has_waited || connection->request_count - exchange->number >= KAFKA_IN_FLIGHT_SLOTS) {
         return false;
     }
-    /* A client that gives up on a connection also discards the responses that it has not read yet. */
+    /* Check for an abandoned connection, because the client then discards its unread responses. */
     bool was_abandoned = close.frame != 0 && (connection->last_answered < connection->request_count ||
                                               connection->response_frame > close.effective_frame ||
                                               client->last_retransmission.frame > exchange->request_frame);
@@ -75,7 +81,7 @@ static bool is_retry(const struct kafka_decoded *message, const struct recent *o
     bool has_reconnected = old->attempt.connection != message->connection;
     bool has_waited = kafka_time_between(&exchange->request_time, &message->info.at.time) >= MIN_TIMEOUT;
     if (status == KAFKA_STATUS_ACKNOWLEDGED) {
-        /* KafkaJS retries on the same connection. */
+        /* Accept a retry on the same connection, as KafkaJS sends it, if packet loss delayed the response. */
         const struct kafka_tcp *tcp = old->attempt.connection->tcp;
         bool was_delayed =
             has_waited && tcp != NULL && kafka_tcp_peer(tcp->client)->loss_frame > exchange->response_frame;
@@ -146,7 +152,7 @@ static void track_produced(struct kafka_retries *retries, const struct kafka_dec
     *old = now;
 }
 
-/* An ID without a known name may be any topic that was produced to by name. */
+/* Returns whether the topics may be the same. An ID without a known name matches any name. */
 static bool may_be_same_topic(const struct kafka_partition *one, const struct kafka_partition *other)
 {
     const struct kafka_topic *a = kafka_topic_named(one->topic);
@@ -162,7 +168,7 @@ static void track_fetched(struct kafka_retries *retries, const struct kafka_deco
         const struct kafka_key other = other_key(recent, message, set->partition);
         recent = other.partition != NULL ? kafka_lru_find(retries->recent, &other) : recent;
     }
-    /* An earlier timestamp belongs to an older record with the same content. */
+    /* Ignore a record with an earlier timestamp, which is an older one with the same content. */
     if (recent == NULL || recent->is_common || record->offset < 0 || record->timestamp < recent->timestamp ||
         !may_be_same_topic(recent->attempt.partition, set->partition)) {
         return;

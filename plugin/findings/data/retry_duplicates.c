@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* retry-duplicates: a record that was sent again (retries.h) is in the log more than once. */
+/*
+ * retry-duplicates: a record that was sent again (retries.h) is in the log more than once. A duplicate is proven if
+ * Produce or Fetch responses show the record at several offsets. If the record was never fetched, an attempt without an
+ * offset that may have been stored is a suspected duplicate. Those count only up to the size of the gaps between the
+ * partition's acknowledged offsets. Each client and partition gets at most one finding.
+ */
 #include <string.h>
 
 #include "findings/detector.h"
@@ -11,7 +16,7 @@
 struct log {
     int64_t end;
     int64_t unexplained; /* offsets between acknowledged batches */
-    uint32_t frame;      /* of the latest one */
+    uint32_t frame;      /* of the latest acknowledgment */
 };
 
 /* The duplicates of a client in one partition. */
@@ -49,11 +54,11 @@ static void on_event(void *context, const struct kafka_event *event)
         return;
     }
     struct log *log = kafka_lru_get(state->logs, &(struct kafka_key){.partition = event->partition});
-    /* A gap may also be a write that the capture has missed. */
+    /* Count a gap only if no messages were missed, because it could otherwise be an uncaptured write. */
     bool is_complete =
         MAX(kafka_drops_frame(&event->sender->client->unreadable), kafka_tcp_resumed_frame(state->tcp)) <= log->frame;
     if (log->end > 0 && (is_complete || write->first < log->end)) {
-        /* A late response fills a gap. */
+        /* Add the gap before this write, or subtract a late write that fills an earlier gap. */
         log->unexplained =
             MAX(log->unexplained + (write->first - (write->first >= log->end ? log->end : write->end)), 0);
     }
@@ -72,7 +77,7 @@ static bool on_entry(void *context, const struct kafka_decoded *message, const s
     if (set->origin != KAFKA_SET_PRODUCE) {
         return state->retries.count > 0;
     }
-    /* Brokers accept only one batch per partition and request. */
+    /* Read only the first batch, because brokers accept one per partition and request. */
     return entries->entry.offset == set->records.offset && message->exchange->expects_response;
 }
 
@@ -126,7 +131,7 @@ static struct copies find_copies(const struct kafka_history *history, const stru
         if (outcome.base_offset >= 0) {
             add_copy(&copies, kafka_add64(outcome.base_offset, attempt->index));
         }
-        /* The leader returns these two errors after appending the records. */
+        /* Count the attempts that may have been stored. The leader returns these two errors after appending. */
         if ((outcome.error == 0 && !was_refused(attempt)) || outcome.error == KAFKA_ERROR_REQUEST_TIMED_OUT ||
             outcome.error == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
             copies.possible++;
@@ -139,7 +144,7 @@ static void add_retry(struct total *total, const struct kafka_history *history, 
 {
     const struct copies copies = find_copies(history, retry);
     int proven = MIN(copies.count, (int)retry->attempt_count) - 1;
-    /* Whoever fetched one copy would have fetched the others. */
+    /* Suspect no more copies if one was fetched, because the consumer would have fetched those too. */
     int suspected = retry->fetched_count == 0 ? MAX(copies.possible - copies.count, 0) : 0;
 
     if (copies.count == 0 || proven + suspected == 0) {

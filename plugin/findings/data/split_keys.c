@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* key-split: one key is produced to several partitions, so its records are neither ordered nor compacted together. */
+/*
+ * key-split: one key is produced to several partitions, so its records are neither ordered nor compacted together. Each
+ * key remembers its last two partitions and their producers. Its first change of partition is MOVED. A later one is
+ * SCATTERED if a producer contradicts itself, and DISPUTED if two consistent producers disagree. A topic is reported
+ * with the strongest kind that at least MIN_KEYS keys show. Only DISPUTED is a warning.
+ */
 #include "findings/detector.h"
 #include "containers/hash.h"
 
@@ -7,7 +12,7 @@
 #define WINDOW      16384
 #define SAMPLE_SIZE 20000
 
-/* A few keys may be routed on purpose. */
+/* Fewer split keys are ignored, because they may be routed on purpose. */
 #define MIN_KEYS 3
 
 /* How a key changed its partition. Later ones are stronger evidence. */
@@ -29,7 +34,7 @@ struct key {
 struct splits {
     struct kafka_evidence evidence;
     int64_t count;
-    const struct kafka_client *clients[2]; /* of the first one */
+    const struct kafka_client *clients[2]; /* that sent the first key */
 };
 
 struct input {
@@ -54,7 +59,7 @@ static enum split classify(const struct key *key, struct route now)
         (now.client == key->previous.client && now.partition != key->previous.partition)) {
         return SCATTERED;
     }
-    /* Each producer is consistent, but they disagree. */
+    /* The key is disputed if the previous producer has returned to its own partition. */
     return now.client == key->previous.client ? DISPUTED : NONE;
 }
 
@@ -122,7 +127,7 @@ static void on_record(void *context, const struct kafka_decoded *message, const 
     }
 }
 
-/* Only the strongest evidence for a topic is reported. Producers that scatter keys also disagree by chance. */
+/* Returns the strongest kind of split in a topic. Disputes must dominate, because scattering also causes some. */
 static enum split find_strongest(const struct state *state, const struct kafka_topic *topic)
 {
     int64_t counts[SPLITS];

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * implausible-timestamp and late-writes: the CreateTime of a batch is far from the time of the capture. Brokers apply
- * retention and look up offsets by that timestamp.
+ * retention and look up offsets by that timestamp. A batch is ANCIENT before MIN_PLAUSIBLE_MS, and FUTURE if more than
+ * MAX_AHEAD_MS ahead. A produced batch may also be LATE (is_late()) or OLD (MAX_AGE_MS). Batches are counted by topic
+ * and problem, and LATE ones also by client. Fetched batches count only if no produced batch has the problem.
  */
 #include "findings/detector.h"
 #include "model/partitions.h"
@@ -84,7 +86,10 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
-/* Records that were created after the producer was last current have waited in it. Older ones are being replayed. */
+/*
+ * Tracks a batch, and returns whether MIN_LATE_RUN batches in a row have waited in the producer. Records from well
+ * before it was last current do not count, because they are being replayed.
+ */
 static bool is_late(const struct state *state, const struct kafka_key *key, int64_t timestamp, int64_t now)
 {
     struct producer *producer = kafka_lru_get(state->producers, key);
@@ -107,7 +112,7 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     bool is_produced = set->origin == KAFKA_SET_PRODUCE;
 
     kafka_create_times_add(&times, &entries->entry);
-    /* The capturing host's clock may not be set. */
+    /* Skip batches without a CreateTime, and all batches if the capturing host's clock is not set. */
     if (times.last < 0 || now <= MIN_PLAUSIBLE_MS || set->is_replication || entries->result == KAFKA_READ_CORRUPT) {
         return;
     }
@@ -184,7 +189,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
                               : (struct kafka_produce_outcome){.append_time = -1};
         enum problem problem = kafka_lru_key(each)->category;
         bool is_deleted = outcome.base_offset >= 0 && kafka_partition_log_start(each->first.wire) > outcome.base_offset;
-        /* The broker may replace the timestamp, or reject it. */
+        /* Ignore an implausible timestamp that the broker replaced or rejected. */
         bool is_stored = outcome.append_time < 0 && outcome.error != KAFKA_ERROR_INVALID_TIMESTAMP;
         if (problem == LATE || (is_stored && (problem != OLD || is_deleted))) {
             report_batches(report, each);

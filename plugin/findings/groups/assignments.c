@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Compares the latest assignments of a group with its subscriptions: topics without an owner, and idle members. */
+/*
+ * Compares each member's latest assignment with its subscription. A member is idle if it has had no partitions for
+ * MIN_DURATION. In the current generation of a classic group, a topic is stray if it went to a member that does not
+ * subscribe to it. A subscribed topic is starved if no member has had it for MIN_DURATION, and all members are in the
+ * capture. Kafka Streams groups are exempt.
+ */
 #include "findings/detector.h"
 #include "history/group/groups.h"
 #include "model/partitions.h"
 
-/* Longer than the rounds of a cooperative rebalance take. */
+/* How long a condition must last. This exceeds the rounds of a cooperative rebalance. */
 #define MIN_DURATION (10000 * KAFKA_MILLISECOND)
 
 struct assignment {
@@ -30,7 +35,7 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct assignment), KAFKA_LRU_LIMIT);
 }
 
-/* A Kafka Streams member may have only standby tasks, and subscribes to topics that others read. */
+/* Returns whether the group uses Kafka Streams, whose members may have only standby tasks or unread subscriptions. */
 static bool is_streams(const struct kafka_event *event)
 {
     const struct kafka_group_exchange *exchange = event->exchange->state != NULL ? event->exchange->state->group : NULL;
@@ -43,7 +48,7 @@ static void on_event(void *state, const struct kafka_event *event)
 {
     const struct kafka_member *member = event->member;
 
-    /* A heartbeat response may omit an empty first assignment. */
+    /* Treat a join as the first assignment, because a heartbeat response may omit an empty one. */
     bool is_first = event->kind == KAFKA_EVENT_MEMBER_JOINED && member != NULL && !member->is_classic;
 
     if ((is_first || event->kind == KAFKA_EVENT_ASSIGNMENT_CHANGED) && !is_streams(event)) {
@@ -55,7 +60,7 @@ static void on_event(void *state, const struct kafka_event *event)
     }
 }
 
-/* A truncated response may hold a new assignment. */
+/* Forgets the member's assignment after a truncated response, which may have held a new one. */
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     const struct kafka_member *member = message->sender->member;
@@ -76,7 +81,7 @@ static const struct kafka_topic *topic_at(wmem_array_t *topics, uint32_t index)
     return *(const struct kafka_topic **)wmem_array_index(topics, index);
 }
 
-/* `topics` is a set of the subscribed topics by member, and of the assigned topics by group. */
+/* Adds a member to `group`. Adds its subscribed topics (by member) and assigned topics (by group) to `topics`. */
 static void add_member(const struct kafka_finding_report *report, struct group *group, const struct assignment *each,
                        struct kafka_lru *topics)
 {
@@ -108,7 +113,7 @@ static void find_starved(struct group *group, const struct assignment *each, con
 {
     const struct kafka_group *model = each->member->group;
 
-    /* Otherwise the owner may be on another host. */
+    /* Require all members to be in the capture, because the owner could otherwise be on another host. */
     if (each->member->generation != model->roster_generation || group->current != kafka_list_count(model->roster) ||
         !has_lasted(each)) {
         return;

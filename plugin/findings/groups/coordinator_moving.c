@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds groups whose coordinator changes more often than a rolling restart explains. */
+/*
+ * Finds groups whose coordinator changes more often than a rolling restart explains. A move is a NOT_COORDINATOR error,
+ * after which a different broker accepts a member's request. A group is reported after MIN_MOVES moves that are at most
+ * MAX_PAUSE apart.
+ */
 #include "findings/detector.h"
 
 #define MIN_MOVES 5

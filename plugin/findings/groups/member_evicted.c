@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds members that the coordinator removed although they had not left. */
+/*
+ * Finds members that the coordinator removed although they had not left. Each group with an eviction gets one finding,
+ * about the member that had gone longest without renewing its session. The advice is about the session timeout if that
+ * time reached it (MIN_IDLE_TIME if unknown), or else about a rebalance that the member missed. A single eviction with
+ * neither cause is only a note.
+ */
 #include "findings/detector.h"
 
 /* The default of group.min.session.timeout.ms. A shorter idle time cannot be the cause. */
@@ -19,7 +24,7 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
 }
 
-/* FENCED_INSTANCE_ID is a persistent error with another remedy. */
+/* Counts an eviction. Skips FENCED_INSTANCE_ID, which is a persistent error with another remedy. */
 static void on_event(void *state, const struct kafka_event *event)
 {
     const struct kafka_member *member = event->member;
@@ -45,7 +50,7 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
 {
     const struct kafka_member *member = group->member;
     const struct kafka_member_event *latest = member->group->last_event;
-    /* The same client joins again with the same timeout. */
+    /* If the member's join was not captured, take the timeout from the same client's rejoin. */
     bool is_rejoin = latest != NULL && latest->identity != NULL && latest->identity->client == member->client;
     const struct kafka_member_event *join = member->join == NULL && is_rejoin ? latest : member->join;
     struct kafka_finding *finding = kafka_finding_add(

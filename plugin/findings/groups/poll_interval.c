@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds members that leave their group because their poll timer expired (KIP-62), while their process lives on. */
+/*
+ * Finds members that leave their group because their poll timer expired (KIP-62), while their process lives on. One
+ * leave that gives the poll timeout as its reason is enough. A leave without a reason counts if the consumer had
+ * stopped making progress (was_stuck()), and then joins again on the same connection. A group needs MIN_DROPOUTS of
+ * those, and one of its consumers must have dropped out twice.
+ */
 #include <string.h>
 
 #include "findings/detector.h"
@@ -8,7 +13,7 @@
 #define MIN_BUSY_MS  2000
 #define MAX_LISTED   3
 
-/* A stuck consumer can still commit twice: on the auto-commit timer, and when it gives up its partitions. */
+/* Commits to remember. A stuck consumer can still commit twice: on the auto-commit timer, and on revocation. */
 #define RECENT_COMMITS 3
 
 struct detector {
@@ -59,7 +64,7 @@ static struct consumer *get_consumer(const struct detector *detector, const stru
     return kafka_lru_get(detector->consumers, &(struct kafka_key){.group = group, .connection = connection});
 }
 
-/* An event that was not captured counts as long ago. */
+/* Returns whether `milliseconds` passed between two events, or the first was not captured. */
 static bool has_elapsed(const struct kafka_frame_time *from, const struct kafka_frame_time *to, int64_t milliseconds)
 {
     return from->frame == 0 || kafka_time_between(&from->time, &to->time) / KAFKA_MILLISECOND >= milliseconds;
@@ -80,7 +85,7 @@ static void add_dropout(struct group *group, uint32_t *counter, const struct kaf
     }
 }
 
-/* Distinguishes a poll timeout from a deliberate unsubscribe. `timeout` is the rebalance timeout in milliseconds. */
+/* Returns whether a leave looks like a poll timeout, not an unsubscribe. `timeout` is the rebalance timeout in ms. */
 static bool was_stuck(const struct consumer *consumer, int64_t timeout)
 {
     const struct kafka_frame_time joined = consumer->join != NULL ? consumer->join->at : (struct kafka_frame_time){0};
@@ -92,11 +97,11 @@ static bool was_stuck(const struct consumer *consumer, int64_t timeout)
         has_elapsed(&consumer->commits[RECENT_COMMITS - 1], left, timeout)) {
         return true;
     }
-    /* In some clients, such as aiokafka, the rebalance timeout is unrelated to the poll interval. */
+    /* Also accept a delivery left uncommitted: in aiokafka, the rebalance timeout is not the poll interval. */
     return delivery->frame > MAX(joined.frame, consumer->commits[0].frame) && has_elapsed(delivery, left, MIN_BUSY_MS);
 }
 
-/* A request to join shows that the process lives on, however the coordinator answers it. */
+/* Counts a dropout when a stuck consumer asks to rejoin. Even a rejected request shows that its process is alive. */
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     const struct kafka_member_event *join = kafka_exchange_state(message)->member_event;
@@ -192,7 +197,7 @@ static void describe(const struct kafka_finding_report *report, struct kafka_fin
                               kafka_describe_times(report, group->unexplained + group->pending),
                               kafka_describe_times(report, group->unexplained));
     }
-    /* Only a client that states the reason is known to send its poll interval as the rebalance timeout. */
+    /* Show the rebalance timeout only if the reason was stated. Only then is it known to be the poll interval. */
     if (group->stated > 0 && group->join != NULL && group->join->rebalance_timeout > 0) {
         kafka_finding_observe(report, finding, "The maximum poll interval is %" PRId64 " ms",
                               group->join->rebalance_timeout);

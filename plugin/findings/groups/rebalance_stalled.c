@@ -1,12 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds members that wait long for an assignment, and the member that they wait for. */
+/*
+ * Finds members that wait long for an assignment, and the member that they wait for. A wait lasts from the join request
+ * to the SyncGroup response or, outside classic groups, to the first nonempty assignment. An error other than
+ * REBALANCE_IN_PROGRESS also ends it. Each group's longest wait is reported if it reaches MIN_WAIT, unless the capture
+ * may have missed its end. It is attributed to a laggard, which sent heartbeats without rejoining or releasing
+ * partitions, or else to a member that fell silent. Without such a wait, a laggard is reported on its own after
+ * MIN_WAIT.
+ */
 #include "findings/detector.h"
 #include "history/close.h"
 #include "net/connections.h"
 
 #define MIN_WAIT (15000 * KAFKA_MILLISECOND)
 
-/* Outside classic groups, a member without partitions may just be surplus. */
+/* The minimum for a wait with no known cause outside classic groups, where the member may just be surplus. */
 #define MIN_UNEXPLAINED_WAIT (30000 * KAFKA_MILLISECOND)
 
 /* A live member is answered more often than this, and the coordinator enforces a timeout within it. */
@@ -23,7 +30,7 @@ struct state {
 
 struct join_wait {
     const struct kafka_member_event *join;
-    const struct kafka_exchange *latest; /* request */
+    const struct kafka_exchange *latest; /* the latest request */
     struct kafka_frame_time answered;    /* the latest response */
     int64_t duration;
     bool has_ended;
@@ -31,7 +38,7 @@ struct join_wait {
 };
 
 struct group {
-    struct join_wait longest;          /* that has ended */
+    struct join_wait longest;          /* among the waits that have ended */
     const struct kafka_member *newest; /* KIP-848: has the highest epoch */
     /* The member that was slowest to rejoin, or to release partitions, while it sent heartbeats: */
     const struct kafka_member *laggard;
@@ -53,7 +60,7 @@ static bool is_classic(const struct join_wait *wait)
     return wait->latest->api_key == KAFKA_API_JOIN_GROUP || wait->latest->api_key == KAFKA_API_SYNC_GROUP;
 }
 
-/* Outside classic groups, any heartbeat response that cannot be read may have had the assignment. */
+/* Returns whether the capture may lack the assignment. Outside classic groups, any heartbeat response can carry it. */
 static bool may_have_missed_end(const struct join_wait *wait)
 {
     const struct kafka_connection *connection = wait->join->connection;
@@ -75,7 +82,7 @@ static void track_laggard(struct group *group, const struct kafka_member *member
     }
 }
 
-/* The coordinator keeps a member at its epoch until it has released its revoked partitions (KIP-848). */
+/* Tracks how long a member stays at an old epoch, which it does until it releases revoked partitions (KIP-848). */
 static void track_epoch(const struct state *state, struct group *group, const struct kafka_member *member,
                         const struct kafka_frame_time *now)
 {
@@ -106,7 +113,7 @@ static void track_response(const struct state *state, struct group *group, struc
 
     wait->answered = message->info.at;
     wait->duration = kafka_time_between(&wait->join->at.time, &message->info.at.time);
-    /* The member joins again if another rebalance has begun. */
+    /* Continue the wait if another rebalance has begun, because the member then joins again. */
     wait->is_superseded = error == KAFKA_ERROR_REBALANCE_IN_PROGRESS;
     wait->has_ended = error != 0 ? !wait->is_superseded
                                  : (is_classic(wait) ? message->info.api_key == KAFKA_API_SYNC_GROUP
@@ -114,7 +121,7 @@ static void track_response(const struct state *state, struct group *group, struc
     if (!wait->has_ended) {
         return;
     }
-    /* The first generation waits for group.initial.rebalance.delay.ms, and a surplus member for a departure. */
+    /* Exempt the first generation (group.initial.rebalance.delay.ms), and a surplus member that replaces another. */
     bool is_expected = is_classic(wait) ? model->epoch == 1 : model->last_event->is_leave;
     if (!is_expected && wait->duration > group->longest.duration && !may_have_missed_end(wait)) {
         group->longest = *wait;
@@ -249,7 +256,7 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
     }
 }
 
-/* The members that wait are on other hosts. */
+/* Reports a member that delayed a rebalance, when the capture shows no member that waited long for it. */
 static void report_laggard(struct kafka_finding_report *report, const struct group *group)
 {
     const struct kafka_key subject = {.client = group->laggard->client, .group = group->laggard->group};

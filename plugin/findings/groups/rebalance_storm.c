@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds groups that rebalance more often than arrivals and orderly departures explain, and the member responsible. */
+/*
+ * Finds groups that rebalance more often than arrivals and orderly departures explain, and the member responsible.
+ * Rebalances at most MAX_PAUSE apart form a series. A series is a storm if it has MIN_TRIGGERS rebalances and one
+ * client repeats a trigger as often (MIN_JOBS for JOB). Crashes are counted across clients. It is also a storm if it
+ * lasts for MIN_PERIOD and has MIN_UNEXPLAINED rebalances beyond ROUNDS for each arrival or departure. Each group's
+ * storm with the most rebalances is reported.
+ */
 #include "findings/detector.h"
 #include "history/close.h"
 
 #define MIN_UNEXPLAINED 4
 #define MIN_TRIGGERS    3
 #define MIN_JOBS        6                           /* restarts that disturb no other member in the capture */
-#define MIN_PERIOD      (20000 * KAFKA_MILLISECOND) /* unless a member is to blame: frameworks rebalance as they start */
+#define MIN_PERIOD      (20000 * KAFKA_MILLISECOND) /* without a culprit; frameworks rebalance at startup */
 #define MAX_PAUSE       (120000 * KAFKA_MILLISECOND)
 
 /* A cooperative rebalance has two rounds (KIP-429). */
@@ -108,7 +114,7 @@ static void blame(struct group *group, struct suspect *suspect, enum trigger tri
         memset(suspect->counts, 0, sizeof suspect->counts);
         suspect->series = group->ended;
     }
-    /* A replacement may have another client ID or address each time. */
+    /* Count crashes for the whole group, because each replacement may have another client ID or address. */
     uint32_t count = trigger == CRASH ? ++series->crashes : ++suspect->counts[trigger];
     if (count > series->triggers || (count == series->triggers && key->client != NULL)) {
         series->trigger = trigger;
@@ -145,7 +151,7 @@ static void track_join(const struct state *state, const struct kafka_event *even
     group->newest = suspect->member = member;
 }
 
-/* The group leader learns the IDs of all members, even of those on other hosts. */
+/* Finds members that return with a new ID in the group leader's member list, which includes other hosts. */
 static void track_roster(const struct state *state, const struct kafka_event *event)
 {
     struct group *group = get_group(state, event->group, &event->at.time);
@@ -242,7 +248,7 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
                               trigger_texts[series->trigger], series->triggers);
         return;
     }
-    /* The members of other protocols, such as Kafka Connect, keep working during a rebalance. */
+    /* Warn only for consumers. Members of other protocols, such as Kafka Connect, keep working during a rebalance. */
     bool is_consumer = member == NULL || member->subscription != NULL;
     finding->severity = is_consumer && group->type == KAFKA_GROUP_CLASSIC && series->duration >= period / 4
                             ? KAFKA_FINDING_WARNING

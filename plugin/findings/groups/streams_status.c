@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds streams groups (KIP-1071) that get no tasks. The coordinator gives the reason as a status, not as an error. */
+/*
+ * Finds streams groups (KIP-1071) that get no tasks. The coordinator gives the reason as a status, not as an error.
+ * Successive heartbeat responses with the same status form an episode. The current episode is reported at once, or
+ * after MIN_DURATION for MISSING_INTERNAL_TOPICS. Otherwise, the latest one that lasted for MIN_DURATION is reported.
+ */
 #include "findings/detector.h"
 
-/* Longer than the creation of internal topics takes. */
+/* This duration exceeds the time needed to create internal topics. */
 #define MIN_DURATION (10000 * KAFKA_MILLISECOND)
 
 /* The values of StatusCode in StreamsGroupHeartbeatResponse.json that prevent any assignment. */
@@ -22,7 +26,7 @@ struct heartbeat {
     struct kafka_name detail;
 };
 
-/* Successive heartbeat responses of a group with such a status. */
+/* Successive heartbeat responses of a group with the same status. */
 struct episode {
     enum status status;
     const char *detail; /* may be NULL */
@@ -99,7 +103,7 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     for (const struct group *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
-        /* Only internal topics appear without anyone's help, and a client may stop at the first response. */
+        /* Report at once, because a client may stop at the first response. Only internal topics appear on their own. */
         if (has_lasted(&each->current) ||
             (each->current.status != READY && each->current.status != MISSING_INTERNAL_TOPICS)) {
             add_finding(report, each, &each->current);

@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Advertised addresses that fail without a failed connection: advertised-unreachable if a client never contacts them,
- * and advertised-shared if one address stands for several brokers.
+ * Finds advertised addresses that fail without a failed connection.
+ *
+ * advertised-shared: Metadata lists several brokers at one address, and the client then gets MIN_MISROUTED responses
+ * with NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR.
+ *
+ * advertised-unreachable: a client learns a leader at least MIN_WAIT before its connection or the capture ends, but
+ * sends only bootstrap requests. It must show that it has work, by asking for a producer ID, a coordinator, or Metadata
+ * MIN_LOOKUPS times. It is exempt if its work may have bypassed the capture, or gone through a forwarded port.
  */
 #include "findings/network/listeners.h"
 #include "findings/network/links.h"
@@ -10,20 +16,20 @@
 /* A client that has work connects to a leader or coordinator well within this time. */
 #define MIN_WAIT (10000 * KAFKA_MILLISECOND)
 
-/* Without another sign that a client has work, it must keep asking for Metadata. */
+/* This many Metadata responses show that a client has work, if nothing else does. */
 #define MIN_LOOKUPS 5
 
-/* Some proxies do serve several brokers at one address, so requests must also have reached the wrong one. */
+/* This many requests must reach the wrong broker, because some proxies do serve several brokers at one address. */
 #define MIN_MISROUTED 10
 
 struct client {
     struct kafka_evidence lookups; /* Metadata responses that name leaders */
     int64_t lookup_count;
-    const struct kafka_connection *connection; /* of the latest one */
-    struct kafka_advertised leader;            /* the first one named */
+    const struct kafka_connection *connection; /* of the latest lookup */
+    struct kafka_advertised leader;            /* the first leader that a lookup named */
     bool has_all_leaders;                      /* each advertised broker leads one of its partitions */
     bool has_work;                             /* it asked for a producer ID or a coordinator */
-    bool names_topics;                         /* in a Metadata request, whereas a monitor asks for all */
+    bool names_topics;                         /* it asked for specific topics, whereas a monitor asks for all */
     bool is_working;                           /* it sent a request that is not part of bootstrapping */
     bool is_midstream;                         /* it started before the capture, and may have done its work then */
     struct kafka_advertised shared;            /* the address with the most brokers, if it has several; else no host */
@@ -137,7 +143,7 @@ static void report_shared(struct kafka_finding_report *report, const struct clie
 /* What the capture shows of a client's host, a listener, a route with work, or a client ID on a broker's host. */
 struct host {
     const struct kafka_link *first;
-    bool has_several_servers; /* so it was not captured at one broker */
+    bool has_several_servers; /* shows that the capture is not limited to one broker */
     uint32_t failed_frame;    /* latest connection attempt that was not accepted */
     uint32_t opened_frame;    /* start of the latest connection */
 };
@@ -166,11 +172,11 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
     const struct host *listener =
         leader->endpoint.length != 0 ? kafka_lru_find(hosts, &(struct kafka_key){.endpoint = leader->endpoint}) : NULL;
     bool is_stranded = leader->is_remote_loopback && client->names_topics && client->lookup_count >= MIN_LOOKUPS;
-    /* Unless the lookups are too frequent to be routine, the work may go to a broker that was not captured. */
+    /* Require a sign that the capture would show the client's work, or lookups too frequent to be routine. */
     bool is_covered =
         host->has_several_servers || client->has_all_leaders || (is_stranded && client->lookup_count > wait / MIN_WAIT);
 
-    /* An address that any client uses is valid, except on loopback. Failed attempts are the outage detector's. */
+    /* Skip an address that any client uses, except on loopback. Leave failed attempts to the outage detector. */
     if (wait < MIN_WAIT || (!has_work && client->lookup_count < MIN_LOOKUPS) || !is_covered ||
         host->failed_frame > client->lookups.first.frame ||
         (listener != NULL && (!is_stranded || listener->failed_frame > client->lookups.first.frame)) ||
@@ -186,7 +192,7 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
         report, finding, "Broker %d is advertised as %s:%u%s. %s sent no work to any broker in the next %s", leader->id,
         leader->host, leader->endpoint.port, leader->is_remote_loopback ? ", a loopback address, to another host" : "",
         kafka_describe_client(report, subject.client), kafka_describe_duration(report, wait));
-    /* A client does try an IP address, so a capture filter may have removed that traffic. */
+    /* Prefer a note for an IP address: a client would try it, so a capture filter may have removed that traffic. */
     finding->severity =
         is_stranded || (has_work && leader->endpoint.length == 0) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->advice = leader->is_remote_loopback ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK

@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * connection-failing: a host keeps failing to connect to a listener. That also happens during an orderly restart, so it
- * takes evidence that the listener is running, or did not stop in an orderly way, or that there is no alternative.
+ * connection-failing: a host keeps failing to connect to a listener.
+ *
+ * Attempts that are unanswered, refused, or closed without a response form a run, until a new connection works. A run
+ * needs MIN_ATTEMPTS and usually MIN_OUTAGE, but an ICMP rejection without recovery is enough by itself. An orderly
+ * restart also causes runs, so find_diagnosis() must find evidence against one (enum diagnosis). The runs with the same
+ * listener and diagnosis make one finding.
  */
 #include "findings/network/links.h"
 
 #define MIN_ATTEMPTS 3
 #define MIN_DURATION (2000 * KAFKA_MILLISECOND)
 
-/* Applies unless the listener serves other connections meanwhile. */
+/* The minimum length of a run. MIN_DURATION applies instead if the diagnosis is FILTERED or BLOCKED. */
 #define MIN_OUTAGE (5000 * KAFKA_MILLISECOND)
 
-/* Clients stop trying a broker that has shut down once they have refreshed their metadata. */
+/* Failures for this long are not a restart: clients stop trying a stopped broker once they refresh their metadata. */
 #define MAX_RESTART (20000 * KAFKA_MILLISECOND)
 
 /* A broker that is shutting down may still send data this long after it has stopped accepting connections. */
@@ -21,11 +25,11 @@
 enum diagnosis {
     FILTERED,      /* an ICMP error shows that a filter rejects the attempts */
     BLOCKED,       /* the listener kept serving older connections */
-    CRASHED,       /* it had stopped without closing its TLS connections */
+    CRASHED,       /* the listener had stopped without closing its TLS connections */
     NO_CONTROLLER, /* the client is a broker, and reaches nothing else on that port */
     CUT_OFF,       /* the listener closes each connection, and is advertised or the host has no other that works */
     MAYBE_STALE,   /* nothing shows that the address is needed */
-    STILL_DOWN,    /* it has failed for long, and up to the end */
+    STILL_DOWN,    /* the failures lasted at least MAX_RESTART, without recovery */
     MAYBE_RESTART, /* not reported */
 };
 
@@ -34,7 +38,7 @@ enum failure { IGNORED, REFUSED, REJECTED, FAILURE_KINDS };
 /* What the connections so far show about a listener, a port, a server's address, or the servers of one host. */
 struct server {
     struct kafka_frame_time last_data;
-    const struct kafka_link *last_link; /* the connection that carried it */
+    const struct kafka_link *last_link; /* the connection that carried `last_data` */
     const struct kafka_link *crashed;   /* the latest whose start was not captured and that has_crashed(); or NULL */
 };
 
@@ -81,7 +85,7 @@ static void add_failure(const struct scan *scan, struct run *run, const struct k
     if (run->links.count == 0 && server != NULL) {
         run->previous = server->last_link;
     } else if (run->links.count == 0) {
-        /* A connection that predates the capture has no server name. If it has just ended, this attempt replaces it. */
+        /* Look for a recent crash under the bare address: a connection older than the capture has no server name. */
         const struct server *bare = kafka_lru_find(scan->servers, &(struct kafka_key){.name = link->broker.endpoint});
         if (bare != NULL && bare->crashed != NULL &&
             ABS(kafka_time_between(&bare->crashed->closed.time, &times[0]->time)) < MIN_DURATION) {
@@ -94,7 +98,7 @@ static void add_failure(const struct scan *scan, struct run *run, const struct k
         link->connection != NULL && link->connection->last_request->api_key != KAFKA_API_API_VERSIONS;
     for (size_t i = 0; i < (failure == IGNORED ? 2U : 1U); i++) {
         kafka_evidence_add(&run->links.evidence, times[i]);
-        /* A connection that began earlier may have been accepted only after the outage. */
+        /* Require an earlier SYN-ACK, because a connection that began earlier may be accepted after the outage. */
         if (server != NULL && server->last_link->server->syn.frame < times[i]->frame &&
             sent_data_after(scan, &listener, times[i])) {
             kafka_evidence_add(&run->while_serving, times[i]);
@@ -102,7 +106,7 @@ static void add_failure(const struct scan *scan, struct run *run, const struct k
     }
 }
 
-/* In an orderly shutdown, a broker ends each TLS connection with an alert. */
+/* Returns whether a TLS connection ended or hung without the alert that a broker sends in an orderly shutdown. */
 static bool has_crashed(const struct kafka_link *previous)
 {
     if (previous == NULL || !previous->is_encrypted || previous->server->tls.alert.frame != 0) {
@@ -112,7 +116,10 @@ static bool has_crashed(const struct kafka_link *previous)
                                                                       : kafka_flow_stuck_time(previous->client) > 0;
 }
 
-/* Controllers are not advertised, but a broker needs one of those that share a port. */
+/*
+ * Returns whether the client is a running broker, and no server responds on the port that it tries. Controllers are not
+ * advertised, so they are recognized by the port that they share.
+ */
 static bool lacks_controller(const struct scan *scan, const struct run *run)
 {
     const struct kafka_link *link = run->links.first;
@@ -174,7 +181,7 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
 {
     const struct run *run = &route->run;
 
-    /* A client may give up after one rejection. */
+    /* Accept a single ICMP rejection if no success follows, because a client may give up after one. */
     bool is_final = is_filtered(run) && !has_recovered;
     if (count_attempts(run) < MIN_ATTEMPTS && !is_final) {
         return;
@@ -270,7 +277,7 @@ static void add_success(const struct scan *scan, const struct kafka_link *link, 
     const struct kafka_key any_server = kafka_route_key(scan->report, link, NULL);
     const struct kafka_key keys[] = {listener, port, kafka_host_key(link->server), any_server};
 
-    /* A connection that predates the capture may show its first packet at any time. */
+    /* End the run only for a new connection. One that predates the capture may show its first packet at any time. */
     if (link->client->syn.frame != 0) {
         end_run(scan, route, true);
         route->run = (struct run){0};
@@ -300,7 +307,7 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
             add_failure(&scan, &route->run, link, REJECTED);
         } else if (link->server->last_payload.frame != 0) {
             add_success(&scan, link, link->broker.address);
-            /* An attempt that fails before TLS has no server name, so a success also counts for the bare address. */
+            /* Also count the success for the bare address, because an attempt that fails before TLS has no name. */
             if (link->broker.endpoint != link->broker.address) {
                 add_success(&scan, link, link->broker.endpoint);
             }

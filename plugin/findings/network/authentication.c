@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* authentication-failing: brokers reject a client's SASL logins, or its TLS handshakes fail. */
+/*
+ * authentication-failing: brokers reject a client's SASL logins, or its TLS handshakes fail.
+ *
+ * SASL errors are counted by user and client address. They are reported from MIN_FAILURES on, or if no success follows.
+ * TLS failures are counted by client address, port and type. One is enough if it is certainly an alert or a plaintext
+ * client; the others need MIN_FAILURES. A handshake that the client ends without an alert is ignored.
+ */
 #include "containers/hash.h"
 #include "findings/detector.h"
 #include "findings/network/links.h"
@@ -18,7 +24,7 @@ struct logins {
     int16_t code;
     const struct kafka_client *accepted; /* of the latest success, or NULL */
     uint32_t accepted_frame;
-    bool has_named_failure; /* without a user: a login from this address that has one failed too */
+    bool has_named_failure; /* in an entry without a user: a login with a user also failed from this address */
 };
 
 static void *create(struct kafka_history *history)
@@ -47,7 +53,7 @@ static void on_error(void *state, const struct kafka_decoded *message, const str
     }
 }
 
-/* A login may take several round trips, so only a response to another API proves that it succeeded. */
+/* Records a successful login at a response to a non-SASL API, because a login may take several round trips. */
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     const char *user = message->sender->user;
@@ -57,7 +63,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
         kafka_is_sasl_api(message->info.api_key)) {
         return;
     }
-    /* A failed mechanism negotiation has no user. */
+    /* Also record the success under the address alone, because a failed mechanism negotiation has no user. */
     const struct kafka_key keys[] = {
         {.user = user}, {.user = user, .address = client->address}, {.address = client->address}};
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
@@ -94,13 +100,13 @@ static void report_sasl(const struct kafka_lru *all, const struct logins *logins
     finding->error = logins->code;
 }
 
-/* A health check may close its connection during the handshake, so that alone is not a failure. */
+/* Returns whether the broker or an alert ended the handshake. A plain close by the client may be a health check. */
 static bool is_tls_rejected(const struct kafka_tls_failure *failure)
 {
     return failure != NULL && (!failure->by_client || failure->kind == KAFKA_TLS_FAILED_ALERT);
 }
 
-/* The failed handshakes of one client address that have the same name. */
+/* The handshakes from one client address to one port that failed in the same way. */
 struct handshakes {
     const struct kafka_link *first;
     const struct kafka_tls_failure *failure;
@@ -137,7 +143,7 @@ static void report_handshakes(void *key G_GNUC_UNUSED, void *value, void *contex
                                            : "That listener does not use TLS");
     } else if (!failure->by_client && !server->tls.has_hello && server->syn.frame != 0 &&
                kafka_tcp_is_complete(server)) {
-        /* No certificate was sent. An alert shows that the listener uses TLS. */
+        /* Omit the advice on certificates, because none was sent. An alert shows that the listener uses TLS. */
         finding->advice = KAFKA_ADVICE_CONNECTION_FAILING_CLOSED;
         kafka_link_observe_opening(report, finding, failed->first);
         if (server->tls.alert.frame != 0 && finding->advice != KAFKA_ADVICE_CONNECTION_FAILING_PROXY_HEADER) {
@@ -162,7 +168,7 @@ static void report_tls(struct kafka_finding_report *report)
     }
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         const struct kafka_tls_failure *failure = link->tcp->tls_failure;
-        /* Where TLS works, a close without a reply is a failure to connect, as when a router has no broker. */
+        /* Skip a close without a reply on a port where TLS works. That is a failure to connect (attempts.c). */
         if (!is_tls_rejected(failure) ||
             (failure->kind == KAFKA_TLS_FAILED_NO_SERVER_HELLO && !link->server->source->is_plaintext &&
              wmem_map_contains(tls_ports, GUINT_TO_POINTER(link->server->sender.port)))) {
@@ -189,7 +195,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 {
     for (const struct logins *logins = kafka_lru_next(state, NULL); logins != NULL;
          logins = kafka_lru_next(state, logins)) {
-        /* The start of the capture may hide the user of one login in a series. */
+        /* Skip a few failures without a user if others have one, because the capture may start in mid-login. */
         if (logins->failures.count >= MIN_FAILURES ||
             (logins->failures.evidence.last.frame > logins->accepted_frame && !logins->has_named_failure)) {
             report_sasl(state, logins, report);

@@ -1,19 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * connection-dropped: connections end while work is pending. A restart does that once per broker, so a close counts
- * only if it recurs on new connections, or is abrupt although the broker keeps running. Two causes have other kinds.
+ * connection-dropped: connections end while work is pending.
+ *
+ * classify() assigns a cause to each connection that the broker's side closed or stopped acknowledging. Drops with the
+ * same client address, port and cause form a series. A restart also drops connections, but once per broker. A series is
+ * therefore reported only if it recurs on new connections (MIN_RECURRENCES, MIN_DURATION), if the listener kept running
+ * after a reset, or if the cause is evident from one drop. Otherwise, an oversized request is still a note. A wrong API
+ * version is reported as unsupported-version, and missing SASL as authentication-failing.
  */
 #include "findings/network/links.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"
 
-/* Closes of a connection that was opened after the previous close. */
+/* A recurrence is a drop of a connection that was opened after the previous drop. */
 #define MIN_RECURRENCES 2
 
-/* A broker that shuts down also closes new connections, but only for a moment. */
+/* Recurrences must span this time, because a broker that shuts down also closes new connections for a moment. */
 #define MIN_DURATION (500 * KAFKA_MILLISECOND)
 
-/* A broker cannot restart within this time. */
+/* Events within this time count as immediate. It is too short for a broker to restart. */
 #define PROMPT (2000 * KAFKA_MILLISECOND)
 
 /* A connection without data for this long is idle. */
@@ -22,7 +27,7 @@
 /* A time limit shows in at least this many connections, at an age of at least PROMPT. */
 #define MIN_AGES 3
 
-/* A client repeats ApiVersions if the broker rejects its version. */
+/* The first real request is among this many, because a client repeats ApiVersions if its version is rejected. */
 #define MAX_FIRST_REQUEST 3
 
 #define MAX_API_KEYS 128
@@ -47,7 +52,7 @@ enum cause {
     OVERSIZED, /* the request is larger than any that the listener has answered */
     ACKS_ZERO,
     AFTER_IDLE,  /* the first request after a pause is reset or never acknowledged */
-    UNDELIVERED, /* the same, without a pause */
+    UNDELIVERED, /* data is not acknowledged, and no pause explains that */
 };
 
 /* The end of one connection. */
@@ -71,8 +76,8 @@ struct series {
     int64_t aged; /* connections whose age at the close is known */
     int64_t min_age;
     int64_t max_age;
-    struct kafka_evidence closes; /* of those connections */
-    int64_t max_working_age;      /* at the last response */
+    struct kafka_evidence closes; /* of the connections counted in `aged` */
+    int64_t max_working_age;      /* maximum age of a connection at its last response */
 };
 
 /* The drops between one client address and one listener. */
@@ -147,13 +152,13 @@ static enum cause explain_request(const struct listener *listener, const struct 
         (request->api_version < listener->versions[key].min || request->api_version > listener->versions[key].max)) {
         return NOT_OFFERED;
     }
-    /* A client without SASL would not have learned the leader. */
+    /* Do not blame SASL for a request to a leader, because a client without SASL could not have found the leader. */
     bool needs_leader = key == KAFKA_API_PRODUCE || key == KAFKA_API_FETCH || key == KAFKA_API_LIST_OFFSETS;
     if (!needs_leader && request->number <= MAX_FIRST_REQUEST && !listener->is_open &&
         link->connection->response_frame != 0 && kafka_is_first_without_sasl(link->connection, request)) {
         return MISSING_SASL;
     }
-    /* Kafka 4.0 still advertises the Produce versions that it has removed. */
+    /* Ignore the advertised range for Produce, because Kafka 4.0 still advertises versions that it has removed. */
     if (kafka_removed_in(key, request->api_version) != NULL &&
         (key == KAFKA_API_PRODUCE || key >= MAX_API_KEYS || !listener->versions[key].is_known)) {
         return REMOVED;
@@ -179,14 +184,14 @@ static int64_t idle_before_burst(const struct kafka_link *link)
                : link->client->burst.idle;
 }
 
-/* Without keys, a close soon after the client's last record, or soon after the handshake, interrupts its work. */
+/* Returns whether an encrypted connection closed soon after the client's unanswered record, or after its handshake. */
 static bool interrupts_tls(const struct kafka_link *link)
 {
     const struct kafka_tls_flow *client = &link->client->tls;
     bool is_young = link->client->syn.frame != 0 && link->tcp->tls_turns > 2 &&
                     kafka_time_between(&link->tcp->first.time, &link->closed.time) <= PROMPT;
     const struct kafka_tls_flow *server = &link->server->tls;
-    /* An acknowledgment shows the order even if one direction was captured late. */
+    /* Use acknowledgments to check that the client sent last, because one direction may be captured late. */
     bool is_last = client->data_frame > server->data_frame
                        ? server->data_frame == 0 || server->data_received < client->data_end
                        : client->data_frame != 0 && client->data_received >= server->data_end;
@@ -225,7 +230,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
         drop.cause = drop.idle >= MIN_IDLE && kafka_tcp_pending_icmp(link->client) == NULL ? AFTER_IDLE : UNDELIVERED;
         return drop;
     }
-    /* If the client's own firewall rejects its packets, only the errors are captured. */
+    /* Count lasting ICMP errors as a drop. If the client's own firewall rejects packets, only errors are captured. */
     const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(link->client);
     if (icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG &&
         kafka_time_between(&icmp->since.time, &icmp->at.time) >= PROMPT) {
@@ -233,7 +238,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
         drop.cause = UNDELIVERED;
         return drop;
     }
-    /* The capture may have dropped a response, or an earlier close. */
+    /* Ignore a close that follows capture drops, which may hide a response or an earlier close. */
     if (!is_closed || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame) {
         return drop;
     }
@@ -257,14 +262,14 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
         drop.cause = explain_request(find_listener(listeners, link), link, drop.request);
         drop.cause = drop.cause == UNEXPLAINED && !is_reset(link) ? ACKS_ZERO : drop.cause;
     } else if (drop.request != NULL && !link->closed.may_be_middlebox) {
-        /* A consumer always has a long poll pending, and repeats it without harm. */
+        /* Ignore an orderly close during a long poll. A consumer always has one pending, and safely repeats it. */
         bool is_poll = drop.request->api_key == KAFKA_API_FETCH && !drop.request->is_first_of_version;
         drop.cause =
             is_poll && !is_reset(link) ? NO_DROP : explain_request(find_listener(listeners, link), link, drop.request);
     } else if ((is_reset(link) && is_prompt) || (link->is_encrypted && interrupts_tls(link))) {
         drop.cause = UNEXPLAINED;
     }
-    /* The attempts detector covers connections that never worked. */
+    /* Leave connections that never worked to the attempts detector. */
     if (drop.cause == UNEXPLAINED && kafka_link_is_rejected(link)) {
         drop.cause = NO_DROP;
     }
@@ -330,7 +335,10 @@ static void check_survival(const struct route *route, const struct kafka_link *l
     }
 }
 
-/* A broker ends an expired SASL session at the next request, whereas a proxy's limit applies at an exact age. */
+/*
+ * Reports the ages of the connections if they suggest a time limit. A broker ends an expired SASL session at the next
+ * request, whereas a proxy's limit applies at an exact age.
+ */
 static void describe_time_limit(struct kafka_finding_report *report, struct kafka_finding *finding,
                                 const struct series *series)
 {
@@ -339,7 +347,7 @@ static void describe_time_limit(struct kafka_finding_report *report, struct kafk
     bool is_similar = spread <= series->min_age / 5;
     bool has_expired = !series->links.first->is_encrypted && series->max_working_age <= series->min_age + tolerance;
     bool may_be_session = !series->lacks_sasl && series->resets < series->links.count && (is_similar || has_expired);
-    /* Connections that opened together also have the same age when one event closes them. */
+    /* Rule out a single event, which also gives equal ages if the connections opened together. */
     bool is_one_event = kafka_evidence_duration(&series->closes) - spread < PROMPT;
 
     if (series->aged < MIN_AGES || series->min_age < PROMPT || is_one_event || (!is_similar && !may_be_session)) {
@@ -504,7 +512,7 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             drop.cause = is_reset(link) ? UNEXPLAINED : UNDELIVERED;
         }
         if (drop.cause != NO_DROP && !is_black_hole(link, has_black_hole)) {
-            /* Undelivered data usually concerns one broker, and the other causes one client. */
+            /* Keep listeners apart only for undelivered data. The other causes usually concern the client. */
             key.name = drop.cause == UNDELIVERED ? key.name : NULL;
             key.endpoint.port = link->server->sender.port;
             key.category = drop.cause;

@@ -3,16 +3,16 @@
 
 #include "history/cluster/evidence.h"
 
-/* Four retransmissions in a row on Linux. */
+/* A flow is stuck after this time without progress, which is four retransmissions in a row on Linux. */
 #define MIN_STUCK (3000 * KAFKA_MILLISECOND)
 
-/* A broker closes an unused connection much later than this. */
+/* An unused connection that is closed within this time was rejected. A broker's idle timeout is much longer. */
 #define MIN_IDLE (2000 * KAFKA_MILLISECOND)
 
-/* Shorter segments fit through common tunnels. */
+/* Segments of this size or more may exceed an MTU. Shorter ones fit through common tunnels. */
 #define MIN_LARGE_SEGMENT 1200
 
-/* Brokers accept 512 KiB even before authentication. */
+/* Requests of this size or more are large. Brokers accept 512 KiB even before authentication. */
 #define MIN_LARGE_REQUEST (512 * 1024)
 
 static struct kafka_link make_link(const struct kafka_model *model, const struct kafka_tcp_flow *server)
@@ -23,7 +23,7 @@ static struct kafka_link make_link(const struct kafka_model *model, const struct
     const struct kafka_exchange *request = tcp->connection != NULL ? tcp->connection->last_request : NULL;
     bool is_encrypted = tcp->messages == 0 && (tcp->has_tls_handshake || tcp->has_tls_data);
     const struct kafka_close_info closed = kafka_tcp_find_close_for(client);
-    /* The server may close before anything follows a PROXY header. */
+    /* Do not treat a lone PROXY header as a foreign protocol, because the server may close before more follows. */
     bool ends_at_header = tcp->has_proxy_header && client->tls.next == client->sent.end && !closed.by_client;
 
     return (struct kafka_link){
@@ -83,7 +83,7 @@ const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *l
     if (last->request_size >= MIN_LARGE_REQUEST) {
         return is_unfinished || last->expects_response ? last : NULL;
     }
-    /* With acks=0, the close may be about an earlier request. */
+    /* With acks=0, accept only the first request of its version, because an earlier one may have caused the close. */
     return is_unfinished && last->request_size >= KAFKA_MIN_SIZE_LIMIT &&
                    (last->expects_response || last->is_first_of_version)
                ? last
@@ -94,7 +94,7 @@ bool kafka_link_is_rejected(const struct kafka_link *link)
 {
     const struct kafka_tcp_source *server = link->server->source;
 
-    /* A plaintext listener rejects every TLS client. */
+    /* Exclude a TLS client at a plaintext listener, which the authentication detector reports. */
     return !(link->tcp->tls_failure != NULL && server->is_plaintext) && link->server->syn.frame != 0 &&
            link->closed.frame != 0 && !link->closed.by_client && link->server->sent.end <= 1 && !link->is_foreign &&
            kafka_drops_frame(&link->tcp->drops) == 0 && kafka_link_large_request(link) == NULL &&

@@ -46,8 +46,7 @@ static inline struct kafka_frame_time kafka_link_end(const struct kafka_link *li
     return (struct kafka_frame_time){link->closed.frame, link->closed.time};
 }
 
-/* Returns whether the link starts with an RST. That shows no connection, and cannot be matched with a translated copy.
- */
+/* Returns whether the link starts with an RST, which proves no connection and cannot match a translated copy. */
 static inline bool kafka_link_is_stray(const struct kafka_link *link)
 {
     return link->tcp->first.frame == MAX(link->client->rst.frame, link->server->rst.frame);
@@ -80,8 +79,8 @@ const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *l
 bool kafka_link_is_rejected(const struct kafka_link *link);
 
 /*
- * Observes a PROXY header or a missing server name on `first`, the first rejected connection of a finding, and sets the
- * advice. Does nothing if the listener may have served such a connection.
+ * Adds a sentence and sets the advice if `first`, the first rejected connection of a finding, has a PROXY header or
+ * lacks a server name. Does nothing if the listener may have served such a connection.
  */
 void kafka_link_observe_opening(const struct kafka_finding_report *report, struct kafka_finding *finding,
                                 const struct kafka_link *first);
@@ -95,7 +94,7 @@ int64_t kafka_flow_stuck_time(const struct kafka_tcp_flow *flow);
 /* Returns whether a flow is stuck at a segment that is larger than any it has delivered, and may exceed an MTU. */
 bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow);
 
-/* Observes if, since the finding began, the server's address has sent data only under other TLS server names. */
+/* Adds a sentence if, since the finding began, the server's address has sent data only under other TLS names. */
 void kafka_observe_other_names(const struct kafka_finding_report *report, struct kafka_finding *finding,
                                const struct kafka_tcp_flow *server);
 
@@ -121,8 +120,8 @@ const char *kafka_link_tally_server_name(const struct kafka_finding_report *repo
                                          const struct kafka_link_tally *tally);
 
 /*
- * Adds a finding with the tally's evidence, count and subjects. It observes the two ends and the ICMP error. Its
- * address is the client's if brokers differ.
+ * Adds a finding with the tally's evidence, count and subjects, and describes the two ends and the ICMP error. Its
+ * address is the client's if there are several brokers.
  */
 struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                               const struct kafka_link_tally *tally, const char *format, ...)

@@ -27,7 +27,7 @@ void kafka_listeners_on_error(void *state, const struct kafka_decoded *message,
     }
 }
 
-/* Returns INT64_MAX if the event was not captured. */
+/* Returns the nanoseconds since an event, or INT64_MAX if it was not captured. */
 static int64_t time_since(const struct kafka_frame_time *event, const struct kafka_frame_time *now)
 {
     return event->frame != 0 ? kafka_time_between(&event->time, &now->time) : INT64_MAX;
@@ -69,7 +69,7 @@ static void track_response(struct kafka_listener *listener, const struct kafka_d
                                     time_since(&listener->handover, now) > MAX_SHUTDOWN;
 }
 
-/* Clients request different topics. Only listed partitions can be distinguished, so `led` is a lower bound. */
+/* Adds a partition to a leader's list, unless it is there or the list is full. The count is thus a lower bound. */
 static void add_led(struct kafka_advertised *leader, const struct kafka_partition *led)
 {
     if (leader->led >= G_N_ELEMENTS(leader->first_led)) {
@@ -170,7 +170,7 @@ void kafka_listeners_on_message(void *state, const struct kafka_decoded *message
     }
     const struct kafka_broker *broker = &message->connection->broker.known;
     track_response(get_listener(state, broker->listener), message);
-    /* An attempt that a router refuses has no server name, and may be for any of its brokers. */
+    /* Also track the bare address, because an attempt that a router refuses has no server name. */
     if (broker->endpoint != broker->listener) {
         track_response(get_listener(state, broker->endpoint), message);
     }

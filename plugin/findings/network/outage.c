@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * broker-down and advertised-unreachable: TCP cannot reach a listener that clients need. Refused connections alone
- * prove no outage, because a controlled shutdown moves the leadership first.
+ * broker-down and advertised-unreachable: TCP cannot reach a listener that clients need.
+ *
+ * The failed attempts and stuck connections during one silence of a listener (listeners.h) form an outage. It needs
+ * MIN_ATTEMPTS or a stuck connection, and must last KAFKA_MIN_SILENCE. If the listener never responded and is still
+ * advertised, report_unreachable() evaluates it. Otherwise, it is broker-down if the broker was still a leader, was the
+ * only one, or stopped abruptly. Refused connections alone prove no harm, because a controlled shutdown moves the
+ * leadership first.
  */
 #include "findings/detector.h"
 #include "findings/network/links.h"
@@ -16,10 +21,13 @@
 /* For this long, the other brokers may still name a leader that has shut down in an orderly way. */
 #define METADATA_DELAY (1000 * KAFKA_MILLISECOND)
 
-/* Applies if no Metadata response shows that the broker was still needed. */
-#define MIN_UNCONFIRMED (5000 * KAFKA_MILLISECOND)
+/*
+ * An outage must last this long if no Metadata response shows that the broker was still needed. This is also the
+ * maximum time from the last response to the first failure of an abrupt stop.
+ */
+#define MIN_LONG_OUTAGE (5000 * KAFKA_MILLISECOND)
 
-/* Stands for any endpoint with a Kafka port, in a capture in which no broker could be reached at all. */
+/* The placeholder for any endpoint with a Kafka port, in a capture in which no broker could be reached at all. */
 static const struct kafka_listener unknown_listener = {.advertised.id = -1};
 
 /* The failures to reach a listener during one silence. */
@@ -30,8 +38,8 @@ struct outage {
     struct kafka_broker broker;
     struct kafka_evidence evidence;
     int64_t attempts;              /* SYNs that were not accepted, or only by a proxy */
-    int64_t refused;               /* among them, with an RST */
-    int64_t closed;                /* among them, accepted and closed without a response */
+    int64_t refused;               /* attempts that got an RST */
+    int64_t closed;                /* attempts that were accepted and closed without a response */
     int64_t stuck;                 /* connections that retransmitted data in vain */
     const struct kafka_icmp *icmp; /* about one of these failures, or NULL */
     bool has_data;                 /* the endpoint sent data on a connection that it accepted in this silence */
@@ -47,7 +55,7 @@ struct scan {
 static const struct kafka_listener *find_listener(const struct scan *scan, const struct kafka_broker *broker)
 {
     const struct kafka_listener *known = kafka_lru_find(scan->listeners, &(struct kafka_key){.name = broker->listener});
-    /* Responses that preceded the broker's identification were tracked under its address. */
+    /* Fall back to the address, under which responses were tracked before the broker was identified. */
     const struct kafka_listener *early = kafka_lru_find(scan->listeners, &(struct kafka_key){.name = broker->address});
 
     return (known == NULL || known->peer == NULL) && early != NULL ? early : known;
@@ -72,7 +80,7 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_tcp
     const struct kafka_broker_peer peer = kafka_peer_of(server);
     const struct kafka_broker broker = kafka_broker_of(scan->report->history->model, &peer);
     const struct kafka_listener *listener = find_listener(scan, &broker);
-    /* DNS may identify only some of the attempts at a listener. */
+    /* Key the outage by the tracked listener's name, because DNS may identify only some of the attempts. */
     const char *name = listener != NULL ? kafka_lru_key(listener)->name : broker.listener;
 
     listener = listener != NULL ? listener : find_named(scan, server->sender.port);
@@ -130,10 +138,10 @@ static uint32_t find_server_close(const struct kafka_silence *silence)
     return closed.by_client ? 0 : closed.frame;
 }
 
-/* A proxy whose broker has stopped closes the open connections. It accepts new ones, but closes them at once. */
+/* Counts a connection that was accepted and closed at once, as a proxy does after its broker has stopped. */
 static void scan_rejection(const struct scan *scan, const struct kafka_link *link)
 {
-    /* Any other request may be the reason for the close. */
+    /* Allow no request other than ApiVersions, because it may be the reason for the close. */
     bool is_harmless = link->connection == NULL || link->connection->last_request->api_key == KAFKA_API_API_VERSIONS;
     struct outage *outage =
         is_harmless && kafka_link_is_rejected(link) ? get_outage(scan, link->server, link->tcp->first.frame) : NULL;
@@ -145,7 +153,7 @@ static void scan_rejection(const struct scan *scan, const struct kafka_link *lin
     }
 }
 
-/* A host that has lost power sends no RST, and clients keep their connections until a request times out. */
+/* Counts a connection that retransmits in vain. A host that has lost power sends no RST, so clients keep waiting. */
 static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
     const struct kafka_period *loss = kafka_periods_get(&client->losses, 0);
@@ -154,8 +162,8 @@ static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp
             ? get_outage(scan, kafka_tcp_peer(client), client->loss_frame)
             : NULL;
 
-    /* After a long pause, a firewall may merely have forgotten the connection. */
-    if (outage != NULL && ABS(kafka_time_between(&outage->silence->start.time, &loss->start)) < MIN_UNCONFIRMED) {
+    /* Require the loss to begin near the last response. After a long pause, a firewall may have expired the flow. */
+    if (outage != NULL && ABS(kafka_time_between(&outage->silence->start.time, &loss->start)) < MIN_LONG_OUTAGE) {
         outage->stuck++;
         add_icmp(outage, client);
         kafka_evidence_add(&outage->evidence, &outage->silence->start);
@@ -194,7 +202,7 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
                               kafka_plural(count));
 }
 
-/* A Metadata response covers only the topics that were requested, so the broker may lead more. */
+/* Adds a sentence with the broker's partitions. It may lead more, because Metadata covers only requested topics. */
 static void observe_led(const struct kafka_finding_report *report, struct kafka_finding *finding,
                         const struct kafka_advertised *broker, const char *subject)
 {
@@ -220,14 +228,14 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     const struct kafka_listener *named = find_named(scan, outage->server->sender.port);
     int64_t duration = kafka_evidence_duration(&outage->evidence);
     bool is_leader = is_after_failure(outage, &silence->led);
-    bool is_alone = (silence->start.frame != 0 || duration >= MIN_UNCONFIRMED) &&
+    bool is_alone = (silence->start.frame != 0 || duration >= MIN_LONG_OUTAGE) &&
                     (outage->listener == &unknown_listener || outage->listener->is_only_broker ||
                      (named != NULL && named->is_only_broker && !named->is_shared));
     bool has_failed_repeatedly = outage->stuck > 1 || (outage->stuck == 1 && outage->attempts > 0);
     bool has_vanished =
         has_failed_repeatedly && (outage->listener->advertised.led > 0 || named != NULL || outage->attempts > 0);
-    bool is_sudden = (silence->is_abrupt || has_vanished || closed_as_leader(outage)) && duration >= MIN_UNCONFIRMED &&
-                     kafka_time_between(&silence->start.time, &outage->evidence.first.time) < MIN_UNCONFIRMED;
+    bool is_sudden = (silence->is_abrupt || has_vanished || closed_as_leader(outage)) && duration >= MIN_LONG_OUTAGE &&
+                     kafka_time_between(&silence->start.time, &outage->evidence.first.time) < MIN_LONG_OUTAGE;
 
     if (!is_leader && !is_alone && !is_sudden) {
         return;
@@ -274,10 +282,10 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
                                    kafka_time_between(&outage->evidence.first.time, &outage->silence->listed.time) >=
                                        KAFKA_MAX_FENCING_DELAY);
 
-    /* With host names, failures that precede the Metadata response may be those of a stale bootstrap address. */
+    /* For a host name, skip failures that precede the Metadata response. They may be at a stale bootstrap address. */
     if (broker->host == NULL || outage->has_data ||
         (is_named && answer == NULL && outage->evidence.first.frame < listener->advertised_frame) ||
-        (!is_current && kafka_evidence_duration(&outage->evidence) < MIN_UNCONFIRMED)) {
+        (!is_current && kafka_evidence_duration(&outage->evidence) < MIN_LONG_OUTAGE)) {
         return;
     }
     struct kafka_evidence evidence = {0};
@@ -339,7 +347,7 @@ static void report_outage(const struct scan *scan, const struct outage *outage)
     }
 }
 
-/* The timeline also has the outages that did no harm. */
+/* Adds the start and end of an outage to the timeline, even if it did no harm. */
 static void list_outage(const struct scan *scan, const struct outage *outage)
 {
     struct kafka_finding_report *report = scan->report;
@@ -380,7 +388,7 @@ static void for_each_outage(const void *state, struct kafka_finding_report *repo
         scan_rejection(&scan, link);
     }
     for (const struct outage *each = NULL; (each = kafka_lru_next(scan.outages, each)) != NULL;) {
-        /* The detectors in network/ report a filter or an MTU. Neither shows whether the broker is running. */
+        /* Leave a filter or an MTU problem to other detectors. Neither shows whether the broker is running. */
         if ((each->attempts >= MIN_ATTEMPTS || each->stuck > 0) &&
             (each->icmp == NULL || each->icmp->kind == KAFKA_ICMP_UNREACHABLE) &&
             kafka_evidence_duration(&each->evidence) >= KAFKA_MIN_SILENCE) {

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * packet-loss, network-delay, zero-window and mtu-black-hole: bytes do not arrive promptly. Only the time lost counts,
- * so fast or spurious retransmissions and packets that were captured twice do not.
+ * packet-loss, network-delay, zero-window and mtu-black-hole: bytes do not arrive promptly.
+ *
+ * TCP delays are summed for each path, a pair of client and broker addresses, and is_bad() applies the thresholds. Only
+ * the time lost counts, so fast or spurious retransmissions and packets that were captured twice do not. Bad paths are
+ * grouped by the end that they share, into one finding for each host and problem. A black hole needs a connection that
+ * is stuck at a large segment, and either an ICMP error or evidence that smaller packets still pass.
  */
 #include "findings/network/links.h"
 
@@ -28,7 +32,7 @@ struct path {
 
 enum problem { LOSS, LATE_ACK, CLIENT_WINDOW, BROKER_WINDOW, PROBLEMS };
 
-/* Of the paths that start or end at an address. */
+/* Counts the paths that start or end at an address. */
 struct host {
     int64_t paths;
     int64_t bad[PROBLEMS];
@@ -47,7 +51,7 @@ static struct kafka_tcp_delays measure(const struct kafka_link *link, enum probl
         return kafka_flow_delays(link->server, KAFKA_TCP_DELAY_ZERO_WINDOW);
     }
     if (problem == BROKER_WINDOW) {
-        /* A broker does not read while it handles a request or enforces a quota. Readable responses show both. */
+        /* Ignore the zero window if readable responses can explain it, as request handling or as throttling. */
         const struct kafka_connection *connection = link->connection;
         bool is_explained = connection != NULL &&
                             (connection->last_acks_zero == NULL || connection->throttling != KAFKA_THROTTLING_UNKNOWN);
@@ -76,7 +80,7 @@ static void add_link(struct path *path, const struct kafka_link *link, enum prob
     if (delays.count > 0) {
         const struct kafka_icmp *icmp = link->client->icmp != NULL ? link->client->icmp : link->server->icmp;
         kafka_link_tally_add(&path->links, link);
-        /* TCP adapts to an MTU at once. */
+        /* Cite an ICMP error for the loss, unless it is about the MTU, to which TCP adapts at once. */
         if (problem == LOSS && path->links.icmp == NULL && icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG) {
             path->links.icmp = icmp;
         }
@@ -87,7 +91,7 @@ static void add_link(struct path *path, const struct kafka_link *link, enum prob
 static bool is_bad(const struct path paths[PROBLEMS], enum problem problem)
 {
     const struct kafka_tcp_delays *delays = &paths[problem].delays;
-    /* A growing queue also provokes retransmissions. */
+    /* Report delay instead of loss if late ACKs are substantial, because a queue also provokes retransmissions. */
     bool is_queueing =
         paths[LATE_ACK].delays.count >= MIN_LATE_ACKS && paths[LATE_ACK].delays.total >= paths[LOSS].delays.total / 2;
 

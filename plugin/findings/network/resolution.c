@@ -33,13 +33,13 @@ struct attempts {
     const struct kafka_link *last;
 };
 
-/* What the connections from a host to a name show. In the key, either may be missing, and then stands for all. */
+/* What the connections from a host to a name show. A key without a host or a name covers all hosts or names. */
 struct route {
     struct kafka_link_tally links;
     wmem_array_t *served;              /* uint32_t: the first frames of those with data from the broker; ascending */
     struct kafka_frame_time last_data; /* from the broker */
     uint32_t end_frame;                /* the latest close, or UINT32_MAX if one is open */
-    bool is_one_way;                   /* one has only the client's data */
+    bool is_one_way;                   /* a connection has only the client's packets */
     const struct kafka_link *moved;    /* for all hosts: the first to the name's newest address */
     struct attempts attempts;
 };
@@ -141,7 +141,7 @@ static struct kafka_finding *add_finding(const struct scan *scan, const struct k
                                          const struct kafka_evidence *evidence)
 {
     const struct kafka_link_tally *all = &get_route(scan, NULL, NULL)->links;
-    /* Queries to a local resolver come from a loopback address. */
+    /* Attribute queries from loopback, which go to a local resolver, to the only client host if there is just one. */
     if (kafka_endpoint_is_loopback(host) && all->count > 0 && !all->has_other_hosts) {
         host = &all->first->client->sender;
     }
@@ -200,7 +200,7 @@ static bool has_given_up(const struct scan *scan, const struct failures *run)
              kafka_time_between(&end->time, &scan->report->history->tcp->last_time) >= MAX_REACTION));
 }
 
-/* `is_resolved` is true if an address ended the run. */
+/* Reports a run of negative answers, unless it is harmless. `is_resolved` is true if an address ended the run. */
 static void report_failures(const struct scan *scan, const struct failures *run, bool is_resolved)
 {
     static const char *const results[] = {[KAFKA_DNS_NODATA] = "no address",
@@ -219,11 +219,11 @@ static void report_failures(const struct scan *scan, const struct failures *run,
     bool is_listed = last->listed_since != 0 && last->listed_since == kafka_hostname_listed_since(name);
     bool never_worked = is_listed && !name->has_returned && !has_recovered && !run->follows_address &&
                         route_of(scan, &last->lookups->host, name)->served == NULL && has_given_up(scan, run);
-    /* A broker that left Metadata soon after the failures began may have been dead already. */
+    /* Check that the broker stayed in Metadata. If it left soon after the failures began, it may have been dead. */
     const struct kafka_frame_time *left = kafka_hostname_listed_since(name) != 0 ? &name->left : &name->listed;
     bool has_stayed = is_listed || MAX(duration, kafka_time_between(&run->evidence.first.time, &left->time)) >=
                                        KAFKA_MAX_FENCING_DELAY;
-    /* Without Metadata, a name that resolves again may be that of a broker that has restarted. */
+    /* Without Metadata, assume that the broker was restarting if the host recovered. */
     bool is_running = time_running(scan, name, &run->evidence.first) >= MIN_DURATION &&
                       (last->listed_since != 0 ? has_stayed : !has_recovered);
     if (!never_worked && (is_running ? duration < MIN_DURATION : has_recovered || duration < KAFKA_MAX_FENCING_DELAY)) {
@@ -269,18 +269,21 @@ static void scan_answers(const struct scan *scan, const struct kafka_lookups *lo
     struct failures run = {0};
 
     KAFKA_FOR_EACH (const struct kafka_dns_query, query, lookups->queries) {
-        /* A name that has only an IPv6 address may get its empty A answer last. */
+        /* Ignore a failure just after a success, because an IPv6-only name may get its empty A answer last. */
         bool is_resolved =
             resolved != NULL && kafka_time_between(&resolved->answered.time, &query->sent.time) < MAX_REACTION;
         int64_t pause = kafka_time_between(&run.evidence.last.time, &query->first->sent.time);
-        /* A longer name that is not part of the same search may be unrelated. A truncated answer continues over TCP. */
+        /*
+         * Let a name with a search suffix end the run only within the same search, because it may be unrelated. Count a
+         * truncated answer as a success, because it continues over TCP.
+         */
         bool is_related = query->is_exact || run.count == 0 || pause < MAX_REACTION;
         if (is_related && query->answered.frame != 0 && query->result < KAFKA_DNS_NODATA) {
             report_failures(scan, &run, true);
             run = (struct failures){0};
             resolved = query;
         } else if (is_failure(query) && !is_resolved) {
-            /* Brief failures do not add to those after a broker's absence or a long pause. */
+            /* Discard a brief run after a broker's absence from Metadata, or after a long pause. */
             if (run.last != NULL && (run.last->listed_since != query->listed_since || pause > MAX_BACKOFF) &&
                 kafka_evidence_duration(&run.evidence) < KAFKA_MAX_FENCING_DELAY) {
                 run = (struct failures){0};
@@ -298,7 +301,7 @@ static void scan_answers(const struct scan *scan, const struct kafka_lookups *lo
 struct resolver {
     struct kafka_evidence silence;
     int64_t unanswered;                   /* queries, including retries */
-    const struct kafka_dns_query *silent; /* one of them, preferably for an A record */
+    const struct kafka_dns_query *silent; /* an unanswered query, preferably for an A record */
     bool is_blocking;                     /* the host has since had no address for a name */
     struct kafka_evidence slow;
     int64_t slow_count;
@@ -311,20 +314,20 @@ static int64_t lookup_time(const struct kafka_dns_query *query)
     return query != NULL ? kafka_time_between(&query->first->sent.time, &query->answered.time) : 0;
 }
 
-/* `is_ipv4_slow` is true if one of the host's A lookups for the name was slow. */
+/* Counts a slow or unanswered query for its resolver. `is_ipv4_slow`: the host had a slow A lookup of the name. */
 static void scan_delay(const struct scan *scan, const struct kafka_dns_query *query, bool is_ipv4_slow)
 {
     const struct kafka_lookups *lookups = query->lookups;
     uint32_t resolved = MAX(answered_frame(lookups->resolved[0]), answered_frame(lookups->resolved[1]));
     uint32_t connected = next_connection(scan, lookups, query->first->sent.frame);
     bool is_silent = query->retries > 0 && (query->answered.frame == 0 || query->has_failed_over);
-    /* Beside an A query, an AAAA query counts only if it alone delayed the connection, even with an empty answer. */
+    /* If an A query succeeded, count an AAAA query only if it alone delayed the connection, even if it is empty. */
     bool ends_lookup = query->is_ipv6 && lookups->resolved[0] != NULL
                            ? (query->result == KAFKA_DNS_ADDRESS || query->result == KAFKA_DNS_NODATA) &&
                                  !is_ipv4_slow && connected > query->answered.frame
                            : query->result == KAFKA_DNS_ADDRESS;
     bool is_slow = ends_lookup && lookup_time(query) >= SLOW_LOOKUP;
-    /* A host that goes on as if it had a response has received one that was not captured. */
+    /* Assume that the capture missed the response if the host continued as if it had one. */
     bool has_gone_on = (connected < query->last_sent.frame && !query->is_ipv6) ||
                        (connected != UINT32_MAX && resolved < query->sent.frame) ||
                        ((query->successor != NULL || query->is_successor) && !query->is_rejected && resolved == 0);
@@ -408,7 +411,7 @@ static uint32_t find_return(const struct scan *scan, const struct kafka_hostname
     const struct kafka_link *moved = find_move(scan, name, link);
     const struct kafka_evidence *served = get_served(scan, name, link);
     const struct kafka_dns_query *answer = link->tcp->dns_answer;
-    /* A client that rarely asks for Metadata misses the broker's absence, but sees it become a leader again. */
+    /* Fall back to the broker's election as a leader, because infrequent Metadata requests miss its absence. */
     uint32_t listed = kafka_hostname_listed_since(name) == 0 ? 0
                       : name->has_returned                   ? name->listed_since
                                                              : name->elected_frame;
@@ -435,13 +438,13 @@ static void report_attempts(const struct scan *scan, const struct route *route, 
         return;
     }
     const struct kafka_dns_query *answer = run->last->tcp->dns_answer;
-    /* If the broker failed while it was a leader, the time before its return is an outage of its own. */
+    /* Omit the time before the broker's return if it failed as a leader, because that is a separate outage. */
     bool was_down = !is_back || name->left_led_frame > run->evidence.first.frame;
     struct kafka_evidence evidence = {0};
     kafka_evidence_add_frame(&evidence, answered_frame(answer));
     kafka_evidence_merge(&evidence, was_down ? &run->since_return : &run->evidence);
     struct kafka_finding *finding = add_finding(scan, &run->last->client->sender, &evidence);
-    /* The address may be the current one, unless the broker was seen elsewhere or the host relied on an old answer. */
+    /* Call the address "previous" only if the broker was seen elsewhere or the host relied on an old answer. */
     bool is_cached = answer != NULL && answer->sent.frame < find_return(scan, name, run->last);
     set_title(scan, finding,
               moved != NULL || is_cached ? "kept trying the previous address of" : "could not reconnect to", name);

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * slow-transfer: the path limits a client. A consumer that is behind spends its time receiving Fetch responses, or a
- * request takes seconds to send.
+ * slow-transfer: the network path limits a client's throughput.
+ *
+ * A request is reported if it took KAFKA_MIN_STALL to send. A Fetch response counts if it took MIN_TRANSFER and left
+ * the consumer lagging. A connection needs MIN_RESPONSES of those over MIN_DURATION, and must spend half of that period
+ * receiving them. It is only a note if the lag did not grow. Delays from a zero window are exempt.
  */
 #include "findings/network/links.h"
 
@@ -33,7 +36,7 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct transfers), KAFKA_LRU_LIMIT);
 }
 
-/* The response comes even if the request could not be reassembled. */
+/* Counts a slow request. Waits for its response, if any, which comes even if the request could not be reassembled. */
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     const struct kafka_exchange *exchange = message->exchange;
@@ -43,7 +46,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     if (message->info.is_request == exchange->expects_response || transfer < KAFKA_MIN_STALL || tcp == NULL) {
         return;
     }
-    /* If the broker did not read for a time, that may be the reason. */
+    /* Skip the request if the broker's zero window may explain the delay. */
     if (kafka_tcp_zero_window(kafka_tcp_peer(tcp->client), &message->info.at.time) > (uint64_t)transfer / 10) {
         return;
     }
@@ -96,7 +99,7 @@ static struct kafka_finding *report_requests(struct kafka_finding_report *report
     return finding;
 }
 
-/* Returns NULL if the responses are not worth a finding. */
+/* Adds a finding for slow Fetch responses. Returns NULL if they are below the thresholds. */
 static struct kafka_finding *report_responses(struct kafka_finding_report *report, const struct transfers *transfers)
 {
     const struct kafka_connection *connection = kafka_lru_key(transfers)->connection;
@@ -124,13 +127,13 @@ static struct kafka_finding *report_responses(struct kafka_finding_report *repor
     return finding;
 }
 
-/* Observes a rate of about one TCP window per round trip. Scaling needs the option in both SYNs (RFC 7323). */
+/* Adds a sentence if the rate is about one TCP window per round trip. Scaling needs both SYNs' option (RFC 7323). */
 static void observe_window(const struct kafka_finding_report *report, struct kafka_finding *finding,
                            const struct transfers *transfers)
 {
     const struct kafka_tcp_flow *client = kafka_lru_key(transfers)->connection->tcp->client;
     const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
-    /* The point of capture divides the round trip between the two flows. */
+    /* Add the times of both flows, because the point of capture divides the round trip between them. */
     int64_t round_trip = kafka_round_trip_sum(client->round_trip.result, broker->round_trip.result).time;
     double in_flight = transfers->bytes / transfers->seconds * (double)round_trip / 1e9;
 

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* transactions-aborting: a producer's writes are acknowledged, but none of its transactions commits any more. */
+/*
+ * transactions-aborting: none of a producer's transactions commits anymore.
+ *
+ * Counts the aborts of each transactional ID since its last commit, and ignores unknown outcomes. MIN_ABORTS over
+ * MIN_DURATION are a note. They are a warning from MIN_HARMFUL_ABORTS on, or if the coordinator ended MIN_ABORTS.
+ */
 #include "findings/detector.h"
 
 #define MIN_ABORTS   3

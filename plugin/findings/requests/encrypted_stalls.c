@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request-stalled and broker-frozen for TLS without keys (net/waits.h). The time that a request allows is unreadable,
- * so a wait is compared with the others on its connection, and with the broker's other connections.
+ * request-stalled and broker-frozen for TLS without keys (net/waits.h).
+ *
+ * The time that a request allows is unreadable. The longest and the pending wait of each connection therefore count if
+ * they reach KAFKA_MIN_STALL and are unusual for that connection (MIN_RATIO). Waits with packet loss, and clients that
+ * expect no response (MAX_BURSTS), are exempt. The broker is frozen if it sent nothing during several overlapping
+ * waits, although its host acknowledged packets.
  */
 #include "findings/detector.h"
 #include "findings/network/links.h"
@@ -18,7 +22,7 @@ struct stalls {
     struct kafka_period longest;
     const struct kafka_link *link; /* of the longest */
     int64_t count;
-    int64_t silent;                  /* connections on which it waited while the broker sent nothing at all */
+    int64_t silent;                  /* overlapping waits during which the broker sent nothing at all */
     enum kafka_silence_kind silence; /* the most specific one */
     bool is_abandoned;
 };
@@ -29,7 +33,7 @@ static void add_wait(struct kafka_lru *brokers, const struct kafka_link *link, c
     const struct kafka_tcp_flow *client = link->client;
     const struct kafka_period period = {wait->start.time, wait->end.time};
     const struct kafka_tcp_waits *waits = &client->waits;
-    /* Nothing in a TLS handshake waits by design. */
+    /* Exempt a TLS handshake from MIN_RATIO, because it never waits by design. */
     bool is_handshake = client->syn.frame != 0 && wait->start.frame == client->tcp->first_payload_frame;
 
     if (wait->start.frame == 0 || kafka_period_length(period) < KAFKA_MIN_STALL || wait->bursts > MAX_BURSTS ||
@@ -58,7 +62,7 @@ static void add_link(struct kafka_lru *brokers, const struct kafka_link *link)
     const struct kafka_tcp_flow *broker = link->server;
     struct kafka_tcp_wait current = client->waits.current;
 
-    /* Time that TCP spent on retransmissions is a fault of the path. */
+    /* Skip the longest wait if there was packet loss since it began, because the path may be at fault. */
     if (client->loss_frame <= client->waits.longest.start.frame &&
         broker->loss_frame <= client->waits.longest.start.frame) {
         add_wait(brokers, link, &client->waits.longest, false);
@@ -66,7 +70,7 @@ static void add_link(struct kafka_lru *brokers, const struct kafka_link *link)
     if (broker->sent.end == client->waits.awaited && kafka_tcp_is_delivered(client, current.start.frame)) {
         current.end =
             (struct kafka_frame_time){MAX(client->last.frame, broker->last.frame), kafka_tcp_observed_until(client)};
-        /* Without a later packet, the capture may lack the rest of the connection. */
+        /* Check for silence only if the client sent a later packet. Otherwise, the capture may be incomplete. */
         if (client->last.frame > current.start.frame) {
             current.silence = kafka_tcp_find_silence(kafka_tcp_server_source(broker),
                                                      (struct kafka_period){current.start.time, current.end.time});

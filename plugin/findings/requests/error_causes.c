@@ -8,7 +8,7 @@
 /* The default of offsets.topic.replication.factor and transaction.state.log.replication.factor. */
 #define INTERNAL_REPLICAS 3
 
-/* Bounds the time: the list is searched for each offline partition. */
+/* Longer broker lists are not searched, because the search is repeated for each offline partition. */
 #define MAX_BROKERS 1024
 
 /* No practical transaction timeout is shorter. */
@@ -71,7 +71,7 @@ static struct kafka_explanation explain_wrong_leader(const struct kafka_decoded 
         return (struct kafka_explanation){0};
     }
     const struct kafka_dns *dns = response->history->model->dns;
-    /* With TLS, a router may serve all names at one address. */
+    /* Check DNS only if there is no TLS server name, because a router may serve all names at one address. */
     const struct kafka_hostname *leader = name == NULL ? kafka_hostname_of(dns, listener) : NULL;
     const struct kafka_dns_query *answer =
         leader != NULL ? kafka_dns_find_answer(dns, &response->connection->client_endpoint, &peer->endpoint, leader)
@@ -84,7 +84,7 @@ static struct kafka_explanation explain_wrong_leader(const struct kafka_decoded 
     return (struct kafka_explanation){KAFKA_EXPLAINED_STALE_LEADER, leadership->frame, .broker = leadership->leader};
 }
 
-/* Which of these a defect causes depends on the release, and on the point at which the broker notices it. */
+/* Returns whether a code may mean defective records. Which one a broker uses depends on its release and the check. */
 static bool is_format_error(int16_t code)
 {
     return code == KAFKA_ERROR_INVALID_RECORD || code == KAFKA_ERROR_CORRUPT_MESSAGE ||
@@ -127,7 +127,7 @@ struct kafka_explanation kafka_explain_error(const struct kafka_decoded *respons
         response->sender->group != NULL && response->sender->member == NULL) {
         return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_NON_MEMBER};
     }
-    /* Any other request has been sent to a coordinator, so its topic exists. */
+    /* Blame too few brokers only for FindCoordinator. Other requests go to a coordinator, so its topic exists. */
     if (error->code == KAFKA_ERROR_COORDINATOR_NOT_AVAILABLE && error->api_key == KAFKA_API_FIND_COORDINATOR &&
         broker_count > 0 && broker_count < INTERNAL_REPLICAS) {
         return (struct kafka_explanation){.kind = KAFKA_EXPLAINED_FEW_BROKERS, .broker_count = broker_count};
@@ -196,7 +196,7 @@ void kafka_explanation_describe(const struct kafka_finding_report *report, const
         finding->advice = KAFKA_ADVICE_PERSISTENT_ERROR_DEFECT;
         break;
     default:
-        /* Unless the code has several causes, it states one. */
+        /* Use the meaning of the code as the cause, unless the advice lists possible causes. */
         if (error == NULL) {
             kafka_finding_explain(report, finding, "The broker returned an error code that this plugin does not know");
         } else if (kafka_advice[finding->advice].possible_causes[0] == NULL) {

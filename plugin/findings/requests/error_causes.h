@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the capture shows about the cause of an error, beyond its code. */
+/*
+ * Determines the cause of an error beyond its code. Defects in the request's records come first. Otherwise, the code
+ * selects what to examine: the transaction's age, the partition's replicas or leader, the member ID or the cluster's
+ * size.
+ */
 #ifndef KAFKA_FINDINGS_REQUESTS_ERROR_CAUSES_H
 #define KAFKA_FINDINGS_REQUESTS_ERROR_CAUSES_H
 

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* not-enough-replicas: writes to a topic fail because its ISR is smaller than min.insync.replicas. */
+/*
+ * not-enough-replicas: writes to a topic fail because its ISR is smaller than min.insync.replicas.
+ *
+ * Counts the Produce responses with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND by topic. One is enough,
+ * except that NOT_ENOUGH_REPLICAS for transactional writes must span MIN_TRANSACTIONAL_DURATION.
+ */
 #include "findings/detector.h"
 #include "findings/tally.h"
 #include "wire/schema/errors.h"
 
-/* Brokers also return NOT_ENOUGH_REPLICAS if they cannot verify a transaction while its coordinator moves (KIP-890). */
+/* Excludes the brief errors of a broker that cannot verify a transaction while its coordinator moves (KIP-890). */
 #define MIN_TRANSACTIONAL_DURATION (5000 * KAFKA_MILLISECOND)
 
 struct failures {

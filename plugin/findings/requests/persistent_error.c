@@ -1,5 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* persistent-error and partition-offline: an error persists, whatever its code, or makes work fail permanently. */
+/*
+ * persistent-error and partition-offline: an error persists, whatever its code, or makes work fail permanently.
+ *
+ * Errors form a series by code, API, topic, and group or transactional ID. find_threshold() chooses the count and
+ * duration that a run of them must reach to be reported as an error. Below that, a series is a warning if no success
+ * followed (`unresolved`), or a note if it occurred in MIN_EPISODES episodes. Errors that merely answer a query, or
+ * that have their own kind of finding, are ignored. A missing topic in Metadata is at most a note if the client's
+ * writes succeed. error_causes.h determines the cause, and an offline replica makes the finding partition-offline.
+ */
 #include "findings/detector.h"
 #include "findings/tally.h"
 #include "findings/network/links.h"
@@ -9,7 +17,7 @@
 #include "model/partitions.h"
 #include "wire/schema/errors.h"
 
-/* When a series of errors is reported. A longer pause starts the count again. */
+/* The count and duration at which a run of errors is reported. A pause above `max_pause_ms` starts a new run. */
 struct threshold {
     int64_t count;
     int64_t duration_ms;
@@ -21,7 +29,7 @@ static const struct threshold repeated = {3, 5000, 60000};
 static const struct threshold steady = {5, 15000, 6000};
 static const struct threshold refreshed = {5, 15000, 31000}; /* some clients back off between Metadata requests */
 
-/* A warning if no success follows. Lookups and routine errors need the count of `steady`. */
+/* The threshold for a warning if no success follows. Lookups and routine errors need the count of `steady`. */
 static const struct threshold unresolved = {2, 5000, 60000};
 
 /* A transient error is a note if it returns this often. A rolling restart moves each of three leaders twice. */
@@ -36,7 +44,7 @@ struct series {
     int64_t size;      /* of the largest request, in bytes */
     int16_t api_key;   /* of the first response */
     int16_t code;
-    bool has_other_errors; /* or APIs */
+    bool has_other_errors; /* the series has several codes or APIs */
     bool is_persistent;
     int64_t episodes; /* the maximum of its runs */
 };
@@ -87,7 +95,7 @@ struct state {
     uint32_t broker_count;
 };
 
-/* Without these, a producer or consumer does no work. */
+/* Returns whether a producer or consumer needs this API to do its work. */
 static bool is_essential_api(int16_t key)
 {
     return key == KAFKA_API_PRODUCE || key == KAFKA_API_FETCH || key == KAFKA_API_METADATA ||
@@ -101,7 +109,7 @@ static bool is_missing_topic(int16_t code)
     return code == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION || code == KAFKA_ERROR_UNKNOWN_TOPIC_ID;
 }
 
-/* Healthy clients receive these in every transaction or session, so a success ends a series. */
+/* Returns whether healthy clients receive this error in every transaction or session. A success ends its series. */
 static bool is_routine(int16_t code)
 {
     return code == KAFKA_ERROR_CONCURRENT_TRANSACTIONS || code == KAFKA_ERROR_UNSTABLE_OFFSET_COMMIT ||
@@ -121,7 +129,7 @@ static bool has_own_kind(const struct kafka_decoded *message, int16_t code)
             (code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS || code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND));
 }
 
-/* Returns NULL for an error that is merely the answer to a query, such as TOPIC_ALREADY_EXISTS. */
+/* Returns the threshold for an error, or NULL if it merely answers a query, as TOPIC_ALREADY_EXISTS does. */
 static const struct threshold *find_threshold(const struct kafka_decoded *message,
                                               const struct kafka_response_error *error,
                                               const struct kafka_partition *partition)
@@ -160,7 +168,7 @@ static const struct threshold *find_threshold(const struct kafka_decoded *messag
     return is_essential_api(error->api_key) && type != NULL && !type->is_retriable ? &once : &repeated;
 }
 
-/* With a client in the key, its success ends the run. */
+/* Adds an error to the run under `key`, and returns the run. If the key has a client, its success ends the run. */
 static struct run track_run(const struct state *state, struct kafka_key key, const struct input *input)
 {
     const struct kafka_occurrence *response = &input->response;
@@ -202,7 +210,7 @@ static void process(void *context, const void *data)
     const struct kafka_occurrence *response = &input->response;
     int16_t api_key = response->exchange->api_key;
     const struct kafka_key key = series_key(input);
-    /* Maintenance moves one partition after another, but requests succeed in between. */
+    /* Track runs by partition and by client. Maintenance moves one partition after another, with successes between. */
     bool is_by_partition = key.topic != NULL && input->threshold == &steady && !is_routine(input->code);
     bool ends_at_success = is_routine(input->code) || input->threshold == &refreshed;
     struct kafka_key own = key;
@@ -225,7 +233,7 @@ static void process(void *context, const void *data)
         *series = (struct series){.api_key = api_key, .code = input->code, .quote = series->quote};
     }
     kafka_tally_add(tally, response);
-    /* The first fencing error shows the cause, and later ones follow from it. Otherwise, the latest state counts. */
+    /* Keep the latest explanation. For fencing, keep the first specific one, because later errors follow from it. */
     if (key.error != 0 || tally->count == 1 || series->explanation.kind == KAFKA_EXPLAINED_FENCED) {
         series->explanation = input->explanation;
     }
@@ -277,7 +285,7 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     }
 }
 
-/* An error of a whole topic counts for partition 0. `partition` may be NULL. */
+/* Returns the key in state->failures. An error of a whole topic counts for partition 0. `partition` may be NULL. */
 static struct kafka_key failure_key(const struct kafka_decoded *response, const struct kafka_partition *partition)
 {
     return (struct kafka_key){.topic = partition != NULL ? kafka_topic_named(partition->topic) : NULL,
@@ -350,7 +358,7 @@ static void on_error(void *context, const struct kafka_decoded *message, const s
     };
     kafka_backlog_add(state->backlog, &input);
     const struct kafka_error *type = kafka_error_find(error->code);
-    /* The success of a whole topic is tracked only for Metadata. */
+    /* Track retriable errors until a success. For a whole topic, only Metadata shows that success. */
     if (type != NULL && type->is_retriable &&
         (partition->topic == NULL || partition->index >= 0 || message->info.api_key == KAFKA_API_METADATA)) {
         track_failure(state, failure_key(message, partition), &input);
@@ -407,8 +415,8 @@ static void on_message(void *context, const struct kafka_decoded *message)
 }
 
 /*
- * The Java producer requests a topic's metadata until metadata.max.idle.ms after its last record. Returns the activity
- * of a producer that may be doing only that, because its writes continue without errors. Otherwise returns NULL.
+ * Returns the client's Produce activity if its writes succeed while Metadata reports a missing topic; else NULL. It may
+ * not need the topic: the Java producer requests metadata until metadata.max.idle.ms after its last record.
  */
 static const struct activity *find_unaffected_producer(const struct state *state, const struct series *series)
 {

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request-stalled, broker-frozen and follower-stalled: responses are late, or do not come. A request is late only by
- * the time that neither it nor the requests ahead of it allowed the broker to take. The group detectors evaluate the
- * waits of JoinGroup and SyncGroup.
+ * request-stalled, broker-frozen and follower-stalled: responses are late, or do not come.
+ *
+ * A request is late only by the time that neither it nor the requests ahead of it allowed the broker to take. From
+ * MIN_DELAY on, classify() assigns a cause, and the delays are grouped by cause and broker. A report adds the requests
+ * that are still unanswered. A group is reported if one delay reaches KAFKA_MIN_STALL (HARMFUL_DELAY for a stopped
+ * follower), or if shorter ones form a series. Also reported are requests that wait behind a long poll, and clients
+ * that abandon MIN_TIMEOUTS requests. The group detectors evaluate the waits of JoinGroup and SyncGroup.
  */
 #include "findings/detector.h"
 #include "findings/tally.h"
@@ -29,8 +33,8 @@
 enum cause { UNKNOWN, FROZEN, SILENT, REPLICATION, FOLLOWER, CONTROLLER, NETWORK, LONG_POLL };
 
 /*
- * The late requests with one cause at one broker. Instead of the broker, FOLLOWER has the follower and LONG_POLL the
- * client, and REPLICATION is one for all. The delays before the first long stall are an earlier incident.
+ * The late requests with one cause at one broker. FOLLOWER is keyed by the follower instead, LONG_POLL by the client,
+ * and REPLICATION has a single entry. The delays before the first long stall are an earlier incident.
  */
 struct stalls {
     struct kafka_tally tally;
@@ -39,8 +43,8 @@ struct stalls {
     const struct kafka_broker_peer *worst_broker;
     int64_t longest;
     int64_t unanswered;
-    int64_t doubtful;  /* unanswered, and the client has sent nothing since */
-    int64_t timed_out; /* abandoned by the client, or later than their own timeout */
+    int64_t maybe_missed; /* unanswered requests whose response the capture may have missed */
+    int64_t timed_out;    /* abandoned by the client, or later than their own timeout */
     bool has_writes;
     bool has_partial; /* a response was incomplete */
     bool has_other_apis;
@@ -152,7 +156,7 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
         ABS(kafka_time_between(&stalls->tally.evidence.last.time, &wait->end.time)) > SERIES_PAUSE) {
         *stalls = (struct stalls){0};
     }
-    /* The first long stall is another incident than the shorter delays that preceded it. */
+    /* At the first long stall, move the shorter delays that preceded it to a separate incident. */
     if (wait->delay >= KAFKA_MIN_STALL && stalls->longest < KAFKA_MIN_STALL && stalls->tally.count > 0 &&
         kafka_time_between(&stalls->tally.evidence.first.time, &exchange->request_time) > SERIES_PAUSE) {
         struct kafka_key earlier = *key;
@@ -184,7 +188,7 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
     return stalls;
 }
 
-/* Brokers forward these (KIP-590) to the controller. */
+/* Returns whether brokers forward this API to the controller (KIP-590). */
 static bool needs_controller(int16_t key)
 {
     return key == KAFKA_API_CREATE_TOPICS || key == KAFKA_API_DELETE_TOPICS || key == KAFKA_API_CREATE_PARTITIONS ||
@@ -195,7 +199,7 @@ static bool needs_controller(int16_t key)
            key == KAFKA_API_ENVELOPE;
 }
 
-/* Returns the cause for a request that was at the head of the queue. */
+/* Returns the key, with the cause as its category, for a late request that was at the head of the queue. */
 static struct kafka_key classify(const struct request_wait *wait)
 {
     const struct kafka_times times = kafka_times_get(wait->exchange);
@@ -207,11 +211,14 @@ static struct kafka_key classify(const struct request_wait *wait)
     if (times.network + times.round_trip > wait->delay / 2) {
         return make_key(wait, NETWORK);
     }
-    /* No response reports the throttling of a write with acks=0. A partial response has waited for nothing. */
+    /*
+     * Leave the cause unknown if an earlier write with acks=0 may have been throttled, which no response reports. Do
+     * the same for a partial response, because the broker had finished waiting.
+     */
     if (!wait->exchange->is_consecutive || wait->exchange->partial_response != NULL) {
         return make_key(wait, UNKNOWN);
     }
-    /* The leader stores the state of a share group with its coordinator (KIP-932). */
+    /* Count share requests as replication, because the leader stores their state with a coordinator (KIP-932). */
     if (times.includes_replication || wait->exchange->api_key == KAFKA_API_SHARE_FETCH ||
         wait->exchange->api_key == KAFKA_API_SHARE_ACKNOWLEDGE) {
         return make_key(wait, REPLICATION);
@@ -225,7 +232,7 @@ static struct kafka_key classify(const struct request_wait *wait)
     enum kafka_silence_kind silence =
         kafka_tcp_find_silence(kafka_tcp_server_source(kafka_tcp_peer(tcp->client)),
                                (struct kafka_period){wait->exchange->request_time, wait->end.time});
-    /* The path may fail while a long poll is pending, but hardly between the ACK and an immediate response. */
+    /* Blame the process if the response was due at once. The path is unlikely to fail just after the request's ACK. */
     bool is_frozen = silence == KAFKA_SILENT_PROCESS || find_allowance(wait->exchange) == 0;
     return make_key(wait, silence == KAFKA_NOT_SILENT ? UNKNOWN : is_frozen ? FROZEN : SILENT);
 }
@@ -233,7 +240,7 @@ static struct kafka_key classify(const struct request_wait *wait)
 /* Returns the nanoseconds of a request's `period` in which earlier requests or a quota let the broker wait. */
 static int64_t find_allowed(const struct connection *connection, struct kafka_period period)
 {
-    /* What a request that was not captured allowed is unknown. */
+    /* Count the time behind a request that was not captured as allowed, because its allowance is unknown. */
     const struct kafka_period unseen = {period.start, connection->connection->last_response.unmatched_end};
     int64_t unknown = kafka_period_length(kafka_period_intersect(period, unseen));
 
@@ -241,7 +248,7 @@ static int64_t find_allowed(const struct connection *connection, struct kafka_pe
     return unknown + kafka_periods_overlap(&connection->allowed, period);
 }
 
-/* Followers fetch by topic ID, so the cause of a long wait may be unknown only because the name is. */
+/* Records the topics of a slow write that have no known followers. Followers fetch by ID, which may be unlinked. */
 static void note_unexplained_wait(const struct kafka_decoded *response)
 {
     KAFKA_FOR_EACH_ITEM (item, response) {
@@ -305,7 +312,7 @@ static void track_response(const struct state *state, const struct kafka_decoded
     }
 }
 
-/* A client that allows one request in flight holds a write back until a long poll has expired. */
+/* Counts a write that the client held until a long poll expired, as it does with one request in flight. */
 static void track_held_write(const struct state *state, const struct kafka_connection *connection,
                              const struct kafka_exchange *write, const nstime_t *fetch_time)
 {
@@ -354,22 +361,23 @@ static const struct kafka_exchange *find_unanswered(const struct kafka_connectio
 {
     const struct kafka_exchange *oldest = kafka_find_oldest_unanswered(connection);
 
-    if (oldest == NULL || oldest->identity == NULL || oldest->is_suspect || kafka_has_drops_since(oldest, connection) ||
+    if (oldest == NULL || oldest->identity == NULL || oldest->may_be_misframed ||
+        kafka_has_drops_since(oldest, connection) ||
         (oldest->response_frame != 0 && oldest->partial_response == NULL) || kafka_api_find(oldest->api_key) == NULL ||
         kafka_unanswered_age(oldest, connection) < 0) {
         return NULL;
     }
-    /* A long poll or a join from before the capture may be ahead of it. */
+    /* Skip a request that may be queued behind a long poll or a join from before the capture. */
     bool may_be_queued = oldest->follows_unseen && connection->response_frame == 0 &&
                          oldest->api_key != KAFKA_API_FETCH && oldest->api_key != KAFKA_API_PRODUCE;
-    /* The capture may lack part of the response, unless it shows that the broker stopped sending. */
+    /* Treat later data from the broker as the response, unless the capture shows that the broker stopped midway. */
     const struct kafka_tcp_flow *client = connection->tcp->client;
     const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
     const struct kafka_period silence = {broker->last_payload.time, kafka_tcp_observed_until(client)};
     bool has_stopped = oldest->partial_response != NULL && kafka_tcp_is_complete(broker) &&
                        client->zero_window_since.frame == 0 && kafka_period_length(silence) >= KAFKA_MIN_STALL;
     bool has_sent = broker->last_payload.frame > MAX(oldest->request_frame, connection->response_frame) && !has_stopped;
-    /* The broker has to wait for the rest of a request, unless it has stopped reading. */
+    /* Skip a request that the client is still sending, unless the broker has stopped reading. */
     bool is_sending = kafka_unfinished_request(connection) == oldest && broker->zero_window_since.frame == 0;
     return !may_be_queued && !has_sent && !is_sending && kafka_tcp_is_delivered(client, oldest->request_frame) ? oldest
                                                                                                                : NULL;
@@ -391,7 +399,7 @@ static void add_timeout(struct kafka_lru *map, const struct request_wait *wait, 
     struct timeouts *timeouts = kafka_lru_get(
         map, &(struct kafka_key){
                  .client = client, .category = age == 0 ? DURING_RESPONSE : AT_SAME_AGE, .api_key = exchange->api_key});
-    /* A client that exits abandons the requests on all its connections at once. */
+    /* Count only successive requests, because a client that exits abandons those on all its connections at once. */
     bool is_retry = timeouts->latest != NULL &&
                     ABS(kafka_time_between(&timeouts->latest->request_time, &exchange->request_time)) >= age / 10 * 9;
 
@@ -408,7 +416,7 @@ static void add_timeout(struct kafka_lru *map, const struct request_wait *wait, 
     }
 }
 
-/* A tool may exit during a response, but only after an earlier one has given it what it wanted. */
+/* Counts a close by the client during the first response of an API version. A tool may simply exit in a later one. */
 static void add_rejected_response(struct kafka_lru *map, const struct kafka_connection *connection)
 {
     const struct kafka_exchange *exchange = connection->last_request;
@@ -446,10 +454,10 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
 
     if (wait.delay >= KAFKA_MIN_STALL) {
         const struct kafka_key key = classify(&wait);
-        /* A capture that was merged, or missed the close, also leaves a long poll pending. So do dropped packets. */
+        /* Suspect the capture if the client fell silent too. Drops, merging or a missed close leave requests open. */
         bool may_be_missed = (kafka_drops_frame(&tcp->all->drops) != 0 || find_allowance(exchange) > 0) &&
                              kafka_time_between(&period.start, &tcp->client->last.time) < MIN_DELAY;
-        add_wait(stalls, &key, &wait)->doubtful += close.frame == 0 && may_be_missed;
+        add_wait(stalls, &key, &wait)->maybe_missed += close.frame == 0 && may_be_missed;
     } else if (close.by_client && age >= MIN_DELAY) {
         add_timeout(timeouts, &wait, age);
     }
@@ -473,7 +481,7 @@ static void report_timeouts(struct kafka_finding_report *report, const struct ti
                               exchange->partial_response->length);
         finding->advice = KAFKA_ADVICE_REQUEST_STALLED_RESPONSE;
     } else if (find_allowance(exchange) > timeouts->age) {
-        /* A short-lived consumer also closes during a long poll, but it receives records first. */
+        /* Report only a note if the client received records: a short-lived consumer also closes in a long poll. */
         bool may_have_exited = exchange->api_key == KAFKA_API_FETCH && !exchange->is_first_of_version &&
                                exchange->identity->client->last_delivery.frame > tally->evidence.first.frame;
         kafka_finding_observe(report, finding, "It had allowed the broker to wait longer");
@@ -499,7 +507,7 @@ static enum kafka_advice_id find_advice(const struct stalls *stalls, enum cause 
 
 static enum kafka_finding_severity find_severity(const struct stalls *stalls, enum cause cause)
 {
-    if (stalls->doubtful == stalls->tally.count) {
+    if (stalls->maybe_missed == stalls->tally.count) {
         return KAFKA_FINDING_NOTE;
     }
     if (cause == LONG_POLL) {
@@ -532,7 +540,7 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
         return kafka_finding_add(report, KAFKA_FINDING_BROKER_FROZEN, &subject, &tally->evidence,
                                  "%s was frozen for about %s", kafka_capitalize(report, broker), longest);
     }
-    /* As an effect, a finding has only its title to explain why several brokers are affected. */
+    /* Name replication in the title to explain why several brokers are affected. An effect shows only its title. */
     if (key->category == REPLICATION && tally->broker == NULL) {
         return kafka_finding_add(report, KAFKA_FINDING_REQUEST_STALLED, &subject, &tally->evidence,
                                  "%s that wait for replication were up to %s late", requests, longest);
@@ -573,7 +581,7 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
         kafka_finding_observe(report, finding, "These requests, or those ahead of them, wait for %s",
                               cause == REPLICATION ? "replication" : "the controller");
     }
-    if (stalls->doubtful == tally->count) {
+    if (stalls->maybe_missed == tally->count) {
         kafka_finding_observe(report, finding, "The capture has no later packet from the client either");
     }
     kafka_tally_describe(report, tally, finding);

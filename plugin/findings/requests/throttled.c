@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* throttled: brokers delay a client because it exceeds a quota (KIP-13, KIP-124). */
+/*
+ * throttled: brokers delay a client because it exceeds a quota (KIP-13, KIP-124). The throttle times of each user and
+ * client ID are reported once they add up to MIN_TOTAL_MS, as a note unless one reaches KAFKA_MIN_STALL.
+ */
 #include "findings/detector.h"
 #include "findings/tally.h"
 #include "history/close.h"
@@ -28,7 +31,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
         kafka_has_drops_since(message->exchange, message->connection)) {
         return;
     }
-    /* Quotas apply to users and client IDs, on any host. */
+    /* Omit the host from the key, because quotas apply to users and client IDs. */
     struct throttling *client =
         kafka_lru_get(state, &(struct kafka_key){.name = message->sender->client->id, .user = message->sender->user});
     const struct kafka_occurrence response = kafka_occurrence_in(message, NULL);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* protocol-violation: a client or broker breaks a rule that its peer relies on. The tree marks the bytes. */
+/*
+ * protocol-violation: a client or broker breaks a rule that its peer relies on (enum violation). One message is enough,
+ * unless it is malformed and a gap in the capture may explain that. The tree marks the bytes.
+ */
 #include "findings/detector.h"
 #include "findings/tally.h"
 #include "history/close.h"
@@ -25,7 +28,7 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct kafka_tally), KAFKA_LRU_LIMIT);
 }
 
-/* Violations are counted by their sender: the client of a request, or the broker of a response. */
+/* Counts a violation for its sender: the client of a request, or the broker of a response. */
 static void add(struct kafka_lru *tallies, const struct kafka_decoded *message, enum violation violation)
 {
     struct kafka_key key = {.category = violation,
@@ -42,8 +45,8 @@ static void add(struct kafka_lru *tallies, const struct kafka_decoded *message, 
 
 static void on_message(void *state, const struct kafka_decoded *message)
 {
-    /* After a gap in the capture, a message may be misframed or matched to the wrong request. */
-    if (message->is_malformed && !message->exchange->is_suspect &&
+    /* Skip a malformed message after a gap in the capture. It may be misframed or matched to the wrong request. */
+    if (message->is_malformed && !message->exchange->may_be_misframed &&
         (message->info.is_request ||
          (message->exchange->is_consecutive && !kafka_has_drops_since(message->exchange, message->connection)))) {
         add(state, message, MALFORMED);

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the model's events for the timeline, and describes them with the names that are known by then. */
+/*
+ * Stores the model's events for the timeline, and describes them with the names known at report time. It also infers
+ * events from the traffic. A coordinator has moved if another broker starts to serve the same client and group. Leader
+ * changes that Metadata does not show are inferred in the same way. A lost broker is back when it fetches as a follower
+ * for the first time, or after MIN_FOLLOWER_PAUSE. Events that may mix up several clusters are omitted.
+ */
 #include "findings/detector.h"
 
 #include "findings/timeline/partition_changes.h"
@@ -10,10 +15,10 @@
 #include "model/clusters.h"
 #include "model/partitions.h"
 
-/* An idle follower fetches every 500 ms (replica.fetch.wait.max.ms). */
+/* A pause this long is an interruption, because an idle follower fetches every 500 ms (replica.fetch.wait.max.ms). */
 #define MIN_FOLLOWER_PAUSE (5000 * KAFKA_MILLISECOND)
 
-/* Members that do not apply to the event are zero. */
+/* A stored event. Members that do not apply to it are zero. */
 struct entry {
     struct kafka_event event;
     struct kafka_leadership before;
@@ -24,7 +29,7 @@ struct entry {
 
 struct group {
     const struct kafka_member *evicted;     /* since the latest rebalance */
-    const struct kafka_member_event *leave; /* likewise, the first one */
+    const struct kafka_member_event *leave; /* the first one since the latest rebalance */
 };
 
 /* A follower's first Fetch request after a pause. */
@@ -66,7 +71,7 @@ static struct group *get_group(const struct journal *journal, const struct kafka
     return kafka_lru_get(journal->groups, &(struct kafka_key){.group = group});
 }
 
-/* Returns the broker that served the key before, or NULL if there was none or it was the same. */
+/* Stores the broker that now serves the key. Returns the previous one, or NULL if there was none or it is the same. */
 static const struct kafka_broker_peer *replace_server(const struct journal *journal, const struct kafka_key *key,
                                                       const struct kafka_broker_peer *now)
 {
@@ -77,10 +82,10 @@ static const struct kafka_broker_peer *replace_server(const struct journal *jour
     return before != NULL && !kafka_peers_equal(before, now) ? before : NULL;
 }
 
-/* Clients are followed separately, because they may use different listeners or clusters. The first to move counts. */
+/* Records a move when the first client switches brokers. Tracks each client, as listeners or clusters may differ. */
 static void track_server(struct journal *journal, const struct kafka_key *key, const struct kafka_event *served)
 {
-    /* A broker that was frozen still answers the requests that its clients have given up on. */
+    /* Ignore a connection that the client closed, because a broker that was frozen still answers old requests. */
     if (kafka_tcp_close_info(served->connection).by_client) {
         return;
     }
@@ -104,7 +109,7 @@ static void track_coordinator(struct journal *journal, const struct kafka_event 
     track_server(journal, &(struct kafka_key){.group = accepted->group, .client = accepted->sender->client}, accepted);
 }
 
-/* A capture that starts late lacks the Metadata that named the old leader, so the model reports no change. */
+/* Infers leader changes from the traffic. The model misses them if no captured Metadata named the old leader. */
 static void track_leader(struct journal *journal, const struct kafka_event *served)
 {
     const struct kafka_key key = {
@@ -121,7 +126,7 @@ static void track_leader(struct journal *journal, const struct kafka_event *serv
     }
 }
 
-/* No rebalance follows if the only member in the capture leaves, so that gets an entry when the next one joins. */
+/* Remembers a leave, and adds its entry at the next join. No rebalance follows when the only captured member leaves. */
 static void track_request(struct journal *journal, const struct kafka_event *event)
 {
     struct group *group = get_group(journal, event->group);
@@ -184,7 +189,7 @@ static void on_event(void *state, const struct kafka_event *event)
     }
 }
 
-/* A restarted broker replicates long before any client happens to refresh its metadata. */
+/* Records when a follower starts or resumes fetching. This shows a restart long before clients refresh metadata. */
 static void track_follower(struct journal *journal, struct kafka_broker_id node, const struct kafka_frame_time *now)
 {
     struct kafka_frame_time *last =
@@ -223,7 +228,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
 }
 
-/* A consumer that has a rack may read from a follower (KIP-392). */
+/* Tracks the serving broker as the leader, unless the consumer has a rack and so may use a follower (KIP-392). */
 static void on_set(void *state, const struct kafka_decoded *message, const struct kafka_record_set *set)
 {
     if (set->origin == KAFKA_SET_FETCH && set->error == 0 && !set->is_replication &&
@@ -280,7 +285,7 @@ static const char *describe_cause(const struct kafka_finding_report *report, con
     const char *client = kafka_describe_client(report, cause->identity->client);
     const char *action = cause->is_removal ? "removed a member" : cause->is_leave ? "left" : "joined or rejoined";
 
-    /* A first join is repeated with the member ID that the coordinator returns (KIP-394), which is not a cause. */
+    /* Omit the reason if the client merely repeats its first join with the assigned member ID (KIP-394). */
     return !report->omits_contents && cause->reason != NULL && *cause->reason != '\0' &&
                    !g_str_has_prefix(cause->reason, "need to re-join with")
                ? wmem_strdup_printf(report->scope, "%s %s (\"%s\")", client, action, cause->reason)

@@ -8,7 +8,7 @@
 #define MAX_LISTED_BROKERS   10
 #define MAX_CHANGED_REPLICAS 32
 
-/* Distinct IDs in ascending order. One more than is listed stands for all others. */
+/* Distinct broker IDs in ascending order. If the extra slot is used, the list ends in "and others". */
 struct brokers {
     int32_t ids[MAX_LISTED_BROKERS + 1];
     uint32_t count;
@@ -20,8 +20,8 @@ struct moment {
     const char *remark; /* ends the description of a change of leader */
     struct brokers from;
     struct brokers to;
-    const char *inferred;                 /* replaces those two */
-    const struct kafka_leadership *after; /* an ISR change */
+    const char *inferred;                 /* text that replaces `from` and `to`, or NULL */
+    const struct kafka_leadership *after; /* the state after an ISR change */
 };
 
 struct kafka_partition_changes {
@@ -40,14 +40,14 @@ struct kafka_partition_changes *kafka_partition_changes_new(struct kafka_finding
     return wmem_memdup(report->scope, &changes, sizeof changes);
 }
 
-/* Returns false if the moment already has the partition. */
+/* Adds a partition to the moment. Returns false if it was already there. */
 static bool join(const struct kafka_partition_changes *changes, const struct moment *moment,
                  const struct kafka_partition *partition)
 {
     return kafka_lru_add(changes->members, &(struct kafka_key){.object = moment, .partition = partition});
 }
 
-/* Changes are alike if they have the same kind and `variant`. A partition that changes again starts another event. */
+/* Adds a change to the moment with its frame, kind and `variant`. A partition that changes again starts a new one. */
 static struct moment *add(struct kafka_partition_changes *changes, enum kafka_timeline_kind kind, const char *variant,
                           const struct kafka_event *change, int32_t leader)
 {

@@ -9,10 +9,10 @@
 
 struct kafka_partition_changes;
 
-/* The result lives in the report's scope. */
+/* Returns an empty set of changes, allocated in the report's scope. */
 struct kafka_partition_changes *kafka_partition_changes_new(struct kafka_finding_report *report);
 
-/* `change` gives the time and the partition. The states must stay valid until kafka_partition_changes_finish(). */
+/* These add a change at the time and partition of `change`. `after` must stay valid until the changes are finished. */
 void kafka_partition_changes_add_leader(struct kafka_partition_changes *changes, const struct kafka_event *change,
                                         const struct kafka_leadership *before, const struct kafka_leadership *after);
 void kafka_partition_changes_add_isr(struct kafka_partition_changes *changes, const struct kafka_event *change,
@@ -26,7 +26,7 @@ struct kafka_timeline_event *kafka_partition_changes_add_inferred(struct kafka_p
                                                                   const struct kafka_event *change, const char *from,
                                                                   const char *to, int32_t leader);
 
-/* Describes the events. */
+/* Writes the descriptions of the events. Call it after adding all changes. */
 void kafka_partition_changes_finish(const struct kafka_partition_changes *changes);
 
 #endif

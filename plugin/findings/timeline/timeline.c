@@ -64,7 +64,7 @@ void kafka_timeline_finish(struct kafka_finding_report *report, bool is_interim)
             sorted = g_slist_prepend(sorted, event);
         }
     }
-    /* Unlike wmem_array_sort(), this sort is stable. */
+    /* Use g_slist_sort(), because wmem_array_sort() is not stable. */
     for (sorted = g_slist_sort(sorted, compare_events); sorted != NULL; sorted = g_slist_delete_link(sorted, sorted)) {
         struct kafka_timeline_event *event = sorted->data;
         bool is_broker = event->kind == KAFKA_TIMELINE_BROKER_LOST || event->kind == KAFKA_TIMELINE_BROKER_BACK;

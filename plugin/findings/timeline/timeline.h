@@ -5,7 +5,7 @@
 
 #include "findings/report.h"
 
-/* Events of one frame are listed in this order. */
+/* The kinds of event. Those in one frame are listed in this order. */
 enum kafka_timeline_kind {
     KAFKA_TIMELINE_BROKER_LOST,
     KAFKA_TIMELINE_BROKER_BACK,
@@ -14,7 +14,7 @@ enum kafka_timeline_kind {
     KAFKA_TIMELINE_ISR_EXPANDED,
     KAFKA_TIMELINE_COORDINATOR_MOVED,
     KAFKA_TIMELINE_REBALANCE,
-    KAFKA_TIMELINE_MEMBER_LEFT, /* the last one in the capture, which therefore shows no rebalance */
+    KAFKA_TIMELINE_MEMBER_LEFT, /* the last captured member left, so no rebalance is seen */
     KAFKA_TIMELINE_TRANSACTION_ABORTED,
     KAFKA_TIMELINE_KINDS,
 };
@@ -25,7 +25,7 @@ struct kafka_timeline_partition {
     int32_t leader; /* the new one, or -1 */
 };
 
-/* Whatever is unknown or does not apply is NULL or -1. */
+/* An event in the timeline. Members that are unknown or do not apply are NULL or -1. */
 struct kafka_timeline_event {
     enum kafka_timeline_kind kind;
     struct kafka_frame_time at; /* when the capture shows it; for a rebalance or a transaction, its end */
@@ -37,10 +37,10 @@ struct kafka_timeline_event {
     const struct kafka_group *group;
     const struct kafka_client *client;
     const char *description; /* a phrase that does not name the partitions; renderers escape it */
-    /* What it is about, and what became of that, as in docs/tables.md. Those of brokers are set when finishing. */
+    /* The subject and its new state (docs/tables.md). For broker events, kafka_timeline_finish() sets them. */
     const char *identity;
     const char *state;
-    bool needs_loss;    /* a broker is back only if it was lost */
+    bool needs_loss;    /* list it only if the broker was lost before */
     bool is_unfinished; /* later packets may replace it */
 };
 

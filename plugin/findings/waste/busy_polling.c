@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A consumer asks the broker not to wait for records, and so keeps receiving empty responses. */
+/*
+ * Finds consumers that poll without waiting. It counts the fetches that let the broker wait at most MAX_WAIT_MS, or ask
+ * for no minimum size. One is wasteful if its response has neither records nor errors. A client is reported if a run of
+ * them meets `rule` (streak.h).
+ */
 #include "findings/detector.h"
 #include "findings/waste/streak.h"
 

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A consumer commits after each record although more are waiting. Transactional commits are exempt. */
+/*
+ * Finds consumers that commit after each record although more are waiting. A commit is wasteful if it advances a single
+ * offset by one and leaves a lag of at least MIN_LAG. If the lag is unknown, it must follow the previous response
+ * within MAX_IDLE. A group is reported if a member's run meets `rule` (streak.h). Transactional commits are exempt.
+ */
 #include "findings/detector.h"
 #include "findings/waste/streak.h"
 #include "history/group/offsets.h"
 #include "model/partitions.h"
 
-/* A smaller lag may be a transaction marker, or a record that has just arrived. */
+/* A smaller lag is ignored, because it may be a transaction marker or a record that has just arrived. */
 #define MIN_LAG 3
 
 /* If the lag is unknown, a commit this soon after the previous response suggests that its record was waiting. */
@@ -25,7 +29,7 @@ struct consumer {
 struct input {
     struct kafka_occurrence response;
     const struct kafka_identity *sender;
-    const struct kafka_group_offset *step; /* or NULL */
+    const struct kafka_group_offset *step; /* from find_single_step(); may be NULL */
 };
 
 struct state {
@@ -65,7 +69,7 @@ static void process(void *context, const void *data)
 
     if (step != NULL) {
         struct kafka_log_offset lag = kafka_partition_lag(step->partition, step->offset, sent.frame);
-        /* The Fetch response with the record may be captured after the commit request. */
+        /* Fall back to the lag at the response, because the Fetch response may be captured after the commit request. */
         lag = lag.frame != 0 ? lag : kafka_partition_lag(step->partition, step->offset, input->response.at.frame);
         is_wasteful =
             lag.frame != 0 ? lag.offset >= MIN_LAG : kafka_time_between(&consumer->answered, &sent.time) <= MAX_IDLE;
@@ -113,7 +117,7 @@ static void add_finding(struct kafka_finding_report *report, const struct consum
     finding->count = run.wasteful;
 }
 
-/* The members of a group run the same code, so only the most recently active offender is reported. */
+/* Reports only the most recently active offender of each group, because its members run the same code. */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* connection-leak, reconnect-storm and other-protocol: a host opens connections that do little or no work. */
+/*
+ * connection-leak, reconnect-storm and other-protocol: a host opens connections that do little or no work. classify()
+ * examines each connection whose SYN was captured. A leaked one was used for at most MAX_USE, and has been open and
+ * idle for MIN_IDLE. One in a storm closed within MAX_USE, after at least MIN_TURNS turns. A foreign one sent another
+ * protocol, and the broker closed it without a reply. report_usage() applies the minimums below to each host's totals.
+ */
 #include "findings/network/links.h"
 
-/* A leak: in this many seconds of MIN_DURATION or more, a connection to one listener is opened, used briefly and left
- * open. */
+/* A leak needs connections to one listener in MIN_LEAKED different seconds, and must span MIN_DURATION. */
 #define MIN_LEAKED   10
 #define MIN_DURATION (10000 * KAFKA_MILLISECOND)
 #define MAX_USE      (5000 * KAFKA_MILLISECOND)
@@ -13,12 +17,12 @@
 #define MIN_STORM         20
 #define MAX_MEAN_INTERVAL (1000 * KAFKA_MILLISECOND)
 
-/* The first two turns belong to ApiVersions, or perhaps to the TLS 1.3 handshake. */
+/* The minimum number of messages or TLS turns. The first two belong to ApiVersions or the TLS 1.3 handshake. */
 #define MIN_TURNS 4
 
 #define MIN_FOREIGN 3
 
-/* Returns the kind that a connection is an example of, or KAFKA_FINDING_KINDS. */
+/* Returns the kind of finding that a connection supports, or KAFKA_FINDING_KINDS if none. */
 static enum kafka_finding_kind classify(const struct kafka_link *link)
 {
     const struct kafka_tcp *tcp = link->tcp;
@@ -46,13 +50,13 @@ static enum kafka_finding_kind classify(const struct kafka_link *link)
 /* The connections of one kind from one host. */
 struct usage {
     struct kafka_link_tally links;
-    int64_t max_per_listener; /* seconds, as in struct rate */
-    const char *busiest;      /* the host of the listener with that many */
+    int64_t max_per_listener; /* the highest rate.seconds */
+    const char *busiest;      /* the host of that listener */
 };
 
 /* The connections of one kind from one host to one listener. */
 struct rate {
-    int64_t seconds; /* in which one was opened */
+    int64_t seconds; /* distinct seconds in which a connection was opened */
     time_t latest;
 };
 

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A consumer reports its rack but is served from another, although an in-sync replica is in its own (KIP-392). */
+/*
+ * Finds consumers that report their rack but are served from another, although an in-sync replica is in their own
+ * (KIP-392). It counts such responses with records for each client and partition, and reports at MIN_RESPONSES. The
+ * count restarts if the broker changes, or if the client's rack no longer has an in-sync replica.
+ */
 #include "findings/detector.h"
 #include "model/partitions.h"
 
 /* Consecutive responses for a partition. The leader may serve a few until the follower has caught up. */
 #define MIN_RESPONSES 4
 
-/* Bounds the time per response. Real partitions have far fewer. */
+/* Only this many replicas are examined, to bound the time per response. Real partitions have far fewer. */
 #define MAX_REPLICAS 64
 
 /* A Fetch response with records for a partition. */
@@ -32,7 +36,7 @@ struct state {
     struct kafka_lru *routes; /* by partition and client */
 };
 
-/* An ISR that was listed after the response does not apply to it. */
+/* Looks for an in-sync replica in the client's rack. Ignores an ISR that was listed after the response. */
 static void find_replica(const struct state *state, struct fetch *fetch)
 {
     const struct kafka_leadership *leadership = kafka_partition_leadership(fetch->response.wire);
@@ -99,7 +103,7 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     }
 }
 
-/* The replica selector is a cluster setting, so there is one finding, with the busiest route as its subject. */
+/* Adds a single finding, for the busiest route, because the replica selector is a cluster setting. */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Records are late because a consumer asks the broker to collect them, or a producer keeps its batches open. */
+/*
+ * Finds records that are late because a consumer asks the broker to accumulate them, or a producer keeps its batches
+ * open. It reads the measurements of each client and topic. A row is reported if its median batch age reaches MIN_AGE,
+ * and more than half of its responses or batches, at least MIN_HELD, were delayed in this way.
+ */
 #include "findings/detector.h"
 
 #define MIN_AGE  1000 /* the median, in milliseconds */
 #define MIN_HELD 3
 
-/* Returns NULL unless most of a row's `total` responses or batches were held. */
+/* Adds and returns a finding if most of a row's `total` responses or batches were delayed. Otherwise returns NULL. */
 static struct kafka_finding *add_finding(struct kafka_finding_report *report, enum kafka_finding_kind kind,
                                          const struct kafka_topic_row *row, int64_t total, const char *verb)
 {
@@ -26,7 +30,7 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, en
                           kafka_describe_client(report, subject.client), verb);
     finding->severity = KAFKA_FINDING_NOTE;
     finding->count = held->count;
-    finding->host = NULL; /* It explains nothing about the other clients there. */
+    finding->host = NULL; /* Clear the host, because this finding does not explain its other clients. */
     return finding;
 }
 

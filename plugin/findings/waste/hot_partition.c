@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One partition of a topic receives far more records than any other. */
+/*
+ * Finds partitions that receive far more records than the rest of their topic. It counts each partition's produced
+ * records and turns (times that the traffic switches to it), and samples its keys. The busiest partition needs
+ * MIN_RECORDS, MIN_DURATION and MIN_RATIO times the records of the second. If one key has a majority, it also needs
+ * MIN_TURNS_WITH_KEY, unless all sampled records have that key. Otherwise it needs MIN_TURNS, and the second partition
+ * must be active for half as long. If no other partition has records, one must be known to be idle.
+ */
 #include <string.h>
 
 #include "findings/detector.h"
@@ -78,7 +84,7 @@ static bool on_entry(void *state, const struct kafka_decoded *message, const str
     const struct kafka_record_set *set = entries->set;
     int64_t records = set->origin == KAFKA_SET_PRODUCE ? kafka_entry_offset_count(&entries->entry) : 0;
 
-    /* Sequence anomalies are mostly retries, which would make a failing partition look busy. */
+    /* Skip requests with sequence anomalies. Most are retries, which would make a failing partition look busy. */
     if (records <= 0 || entries->result == KAFKA_READ_CORRUPT || kafka_exchange_state(message)->anomalies != NULL) {
         return false;
     }
@@ -132,7 +138,7 @@ static void explain_key(const struct kafka_finding_report *report, struct kafka_
                           vote->matches, vote->sampled, key);
 }
 
-/* The samples of keys cannot wait in a backlog, so a partition may have one part under each form of its topic. */
+/* Merges a partition's counts under its topic's name and ID. Both can exist, because this detector has no backlog. */
 static void merge(struct partition *sum, const struct partition *part)
 {
     if (sum->records == 0) {
@@ -163,13 +169,13 @@ static void add_partition(struct topic *topic, const struct partition *partition
     }
 }
 
-/* A partition without records is only known to be idle if the capture covers the producer's path to its leader. */
+/* Returns whether another partition is known to be idle: the capture covers the producer's path to its leader. */
 static bool has_idle_partition(const struct detector *detector, struct kafka_topics *topics,
                                const struct partition *hot)
 {
     const struct kafka_partition *busy = kafka_lru_key(hot)->partition;
 
-    /* Metadata lists all partitions of a topic, and they are numbered from 0. */
+    /* Stop at the first unknown leader, because Metadata lists all partitions, numbered from 0. */
     for (int32_t index = 0;; index++) {
         int32_t leader = kafka_partition_leadership(kafka_partition_get(topics, busy->topic, index))->leader;
         if (index == busy->index) {
@@ -203,7 +209,7 @@ static bool is_skewed(const struct topic *topic)
     if (has_dominant_key(hot)) {
         return hot->turns >= MIN_TURNS_WITH_KEY || hot->vote.matches == hot->vote.sampled;
     }
-    /* A partition that is seen only briefly may be new, or may have moved to a broker outside the capture. */
+    /* Require lasting traffic to the second partition, which may otherwise be new or have left the capture. */
     return second != NULL && hot->turns >= MIN_TURNS && kafka_evidence_duration(&second->evidence) >= duration / 2;
 }
 

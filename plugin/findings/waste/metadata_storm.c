@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A client keeps asking for metadata on established connections. */
+/*
+ * Finds clients that keep requesting metadata. A Metadata request is wasteful unless it is among the first
+ * BOOTSTRAP_REQUESTS requests of its connection. A client is reported if a run meets `rule` (streak.h).
+ */
 #include "findings/detector.h"
 #include "findings/waste/streak.h"
 
-/* A connection's first requests belong to bootstrapping, and many short-lived clients may share an ID. */
+/* A connection's first requests are exempt, because many short-lived clients that bootstrap may share an ID. */
 #define BOOTSTRAP_REQUESTS 8
 
 static const struct kafka_streak_rule rule = {.rate = 5, .requests = 100, .seconds = 10};

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A host keeps opening a connection, producing one record and closing it. Its client ID may differ each time. */
+/*
+ * Finds hosts that open a connection for each record. A connection counts if it produced one record without an error,
+ * and the client closed it within MAX_LIFETIME of its SYN. Connections are grouped by address and topic, because the
+ * client ID may differ each time. A series is reported if it has MIN_CONNECTIONS, spans MIN_DURATION, and their mean
+ * interval is at most MAX_MEAN_INTERVAL.
+ */
 #include "findings/detector.h"
 #include "net/close.h"
 
@@ -54,7 +59,7 @@ static bool on_entry(void *state, const struct kafka_decoded *message, const str
     return false;
 }
 
-/* Reconnecting after a timeout, or because the broker closed the connection, is not the application's choice. */
+/* Returns whether the client chose to close after one record. A timeout or a close by the broker does not count. */
 static bool is_single_use(const struct use *use)
 {
     const struct kafka_tcp_flow *client = use->tcp->client;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds runs of wasteful requests. See streak.h for the algorithm. */
 #include "findings/waste/streak.h"
 
 #define WINDOW    (2000 * KAFKA_MILLISECOND)

@@ -21,7 +21,7 @@ struct kafka_run {
     struct kafka_evidence evidence;
 };
 
-/* Must be zero-initialized. */
+/* The state of the search for runs. It must be zero-initialized. */
 struct kafka_streak {
     struct kafka_run window;
     struct kafka_run current; /* excludes `window` */

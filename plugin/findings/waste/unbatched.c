@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A producer sends one record per request although more are waiting. Transactional producers are exempt. */
+/*
+ * Finds producers that send one record per request although more are waiting. A request is wasteful if it has a single
+ * record that was ready: it closely follows the previous response or request, or is sent while a response is pending
+ * (was_waiting()). A client is reported if a run meets `rule` (streak.h). Transactional producers are exempt.
+ */
 #include "findings/detector.h"
 #include "findings/waste/streak.h"
 #include "history/order.h"
@@ -50,7 +54,7 @@ static bool was_waiting(const struct producer *producer, const struct kafka_part
     if (kafka_order_expects_response(producer->connection)) {
         return true;
     }
-    /* Some clients send a request per partition, so a burst to different partitions proves nothing. */
+    /* Require the same partition, because some clients send a burst with one request per partition. */
     return kafka_partitions_equal(producer->target, target) && MIN(interval, idle) <= IMMEDIATE;
 }
 

@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* producer-per-message: a client keeps starting idempotent producers, and most of them end without writing. */
+/*
+ * producer-per-message: a client keeps starting idempotent producers, and most of them end without writing. A producer
+ * has ended if the client closed its connection before the next InitProducerId response. Subtracting those with an
+ * acknowledged write gives the unused ones. A client is reported if at least MIN_UNUSED, and half of the ended ones,
+ * were unused over MIN_DURATION or more. They must have started on several brokers, or else the capture might lack
+ * their writes. Transactional producers are exempt.
+ */
 #include "findings/detector.h"
 #include "history/close.h"
 
@@ -12,7 +18,7 @@ struct client {
     int64_t used;        /* producers with an acknowledged write */
     int64_t producer_id; /* of the latest such write */
     const struct kafka_connection *connection; /* on which the latest one started */
-    bool has_several_brokers;                  /* so the capture would show its writes to any of them */
+    bool has_several_brokers;                  /* its producers started on different brokers */
 };
 
 static void *create(struct kafka_history *history)
@@ -40,7 +46,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
     struct client *client = kafka_lru_get(state, &(struct kafka_key){.client = message->sender->client});
     const struct kafka_connection *previous = client->connection;
-    /* Producers that run side by side may just be idle. */
+    /* Count the previous producer only if it closed its connection, because it may otherwise just be idle. */
     if (previous != NULL && kafka_tcp_close_info(previous).by_client) {
         client->has_several_brokers |= !kafka_peers_equal(&previous->broker, &message->connection->broker);
         client->ended++;

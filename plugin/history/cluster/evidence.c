@@ -1,4 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Records the brokers that responses advertise, and the replica IDs of followers. A successful ListOffsets, Produce or
+ * Fetch identifies the connection's broker as the partition's latest known leader. A successful group request
+ * identifies it as the coordinator that FindCoordinator named to the same client.
+ *
+ * The leader or coordinator must have been named within MAX_AGE. If that was more than FRESH_AGE ago and contradicts
+ * the broker identified so far, a conflict is recorded instead (see add_evidence() for exceptions). A success is
+ * ignored if the leader is disputed, the cluster is ambiguous, or a follower or former leader may have answered.
+ */
 #include "history/cluster/evidence.h"
 
 #include "containers/hash.h"

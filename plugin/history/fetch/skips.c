@@ -1,4 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Tracks the next offset in each partition, for each connection and group. If a fetch does not continue at its
+ * connection's position, the skip is the distance from the expected offset, which is known in two cases:
+ * - The consumer's offset was outside the log: it got OFFSET_OUT_OF_RANGE, or OffsetFetch returned an offset below the
+ *   log start within KAFKA_MAX_START_DELAY. That offset is expected, or the group's highest fetched one if higher.
+ * - The capture has all of the group's fetches since its last position (is_followed()). The highest offset that was
+ *   fetched or committed is expected.
+ *
+ * Neither applies across a capture drop, an incomplete response or a leader change. Without an expected offset, a
+ * forward jump is marked as unknown, unless it is the first fetch and has no start offset to compare with.
+ */
 #include "history/fetch/skips.h"
 
 #include "history/close.h"

@@ -337,9 +337,9 @@ static void add_to_group(const struct kafka_report *report, const struct kafka_t
         add(group, KAFKA_SUMMARY_CONSUMED_BYTES,
             kafka_cell_if(row->records >= 0, kafka_cell_integer(row->totals.bytes)));
     }
-    if (row->held != 0) {
-        add(group, KAFKA_SUMMARY_PARTITIONS, kafka_cell_nonnegative(row->held));
-        add(group, KAFKA_SUMMARY_LAG_UNKNOWN, kafka_cell_if(row->held > 0, kafka_cell_integer(row->lag_unknown)));
+    if (row->owned != 0) {
+        add(group, KAFKA_SUMMARY_PARTITIONS, kafka_cell_nonnegative(row->owned));
+        add(group, KAFKA_SUMMARY_LAG_UNKNOWN, kafka_cell_if(row->owned > 0, kafka_cell_integer(row->lag_unknown)));
     }
     if (row->end_lag >= 0) {
         add(group, KAFKA_SUMMARY_END_LAG, kafka_cell_integer(row->end_lag));

@@ -6,7 +6,7 @@
 #include "history/cluster/auto_create.h"
 #include "containers/hash.h"
 #include "findings/lru.h"
-#include "history/doubts.h"
+#include "history/unconfirmed.h"
 #include "history/forwarded.h"
 #include "history/group/offsets.h"
 #include "containers/list.h"
@@ -231,20 +231,21 @@ static void set_result(struct change *change, const struct kafka_tapped *respons
 static void hide_names(struct kafka_report *report, const struct change *change)
 {
     static const size_t names[] = {COLUMN_CLIENT_ID, COLUMN_USER};
-    const struct kafka_doubt *doubt = change->pdu->exchange != NULL ? change->pdu->exchange->doubt : NULL;
+    const struct kafka_confirmation *confirmation =
+        change->pdu->exchange != NULL ? change->pdu->exchange->confirmation : NULL;
     struct kafka_cell *row = change->row;
 
-    report->has_hidden_name |= change->pdu->is_unconfirmed || kafka_has_doubtful_name(doubt);
-    if (row[COLUMN_FORWARDED].integer != 0 && kafka_is_unconfirmed(doubt)) {
+    report->has_hidden_name |= change->pdu->is_unconfirmed || kafka_has_unconfirmed_name(confirmation);
+    if (row[COLUMN_FORWARDED].integer != 0 && kafka_is_unconfirmed(confirmation)) {
         row[COLUMN_RESOURCES] = row[COLUMN_CLIENT_ID] = row[COLUMN_USER] = row[COLUMN_ADDRESS] = (struct kafka_cell){0};
-    } else if (change->pdu->is_unconfirmed || kafka_has_doubtful_name(doubt)) {
+    } else if (change->pdu->is_unconfirmed || kafka_has_unconfirmed_name(confirmation)) {
         row[COLUMN_RESOURCES] = (struct kafka_cell){0};
     }
     for (size_t i = 0; i < array_length(names); i++) {
         char *text = g_strndup(row[names[i]].data, row[names[i]].length);
         const struct kafka_string *name =
             text != NULL ? wmem_map_lookup(kafka_report_history()->model->strings->all, text) : NULL;
-        row[names[i]] = kafka_cell_if(name == NULL || !name->is_doubtful, row[names[i]]);
+        row[names[i]] = kafka_cell_if(name == NULL || !name->is_unconfirmed, row[names[i]]);
         g_free(text);
     }
 }

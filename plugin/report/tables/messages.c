@@ -5,7 +5,7 @@
 
 #include "containers/hash.h"
 #include "history/close.h"
-#include "history/doubts.h"
+#include "history/unconfirmed.h"
 #include "report/source.h"
 #include "wire/key_fields.h"
 
@@ -147,7 +147,7 @@ static void set_request(struct kafka_cell *row, wmem_allocator_t *scope, const s
     row[COLUMN_CLIENT_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_CLIENT_ID));
     row[COLUMN_GROUP_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_GROUP_ID));
     row[COLUMN_TRANSACTIONAL_ID] = kafka_cell_string(kafka_exchange_name(exchange, KAFKA_IDENTITY_TRANSACTIONAL_ID));
-    row[COLUMN_UNCONFIRMED] = kafka_cell_boolean(kafka_is_unconfirmed(exchange->doubt));
+    row[COLUMN_UNCONFIRMED] = kafka_cell_boolean(kafka_is_unconfirmed(exchange->confirmation));
     row[COLUMN_FOLLOWER] = kafka_cell_if(!is_fetch, kafka_cell_boolean(exchange->api_key == KAFKA_API_FETCH_SNAPSHOT));
     if (exchange->state != NULL && (is_fetch || exchange->api_key == KAFKA_API_SHARE_FETCH)) {
         row[COLUMN_FOLLOWER] = kafka_cell_boolean(exchange->state->fetch.replica >= 0);

@@ -265,7 +265,7 @@ static void test_hidden_names_keep_their_identity(void **state)
 {
     struct kafka_strings *strings = kafka_strings_new(*state);
 
-    strings->doubts_new = true;
+    strings->in_unconfirmed_message = true;
     const char *names[] = {kafka_strings_intern(strings, "a", true)->text,
                            kafka_strings_intern(strings, "b", true)->text};
     kafka_strings_hide(strings, true);

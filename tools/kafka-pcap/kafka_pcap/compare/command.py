@@ -59,7 +59,7 @@ def _read(capture: captures.Capture, args: argparse.Namespace, warnings: list[pr
 
 
 def _text(found: list[Difference]) -> Iterator[str]:
-    """Limits the lines, so that no category and no subject hides the others."""
+    """Yields the output lines, with a limit for each category and subject so that none crowds out the others."""
     counts, omitted = Counter[str | tuple[str, str]](), 0
     for each in found:
         if counts[each.category] < MAX_CATEGORY_LINES and counts[each.category, each.subject] < MAX_SUBJECT_LINES:

@@ -1,5 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Matches the subjects and findings of two captures, and lists what differs."""
+"""Matches the subjects and findings of two captures, and lists what differs.
+
+Findings match by kind and subject, ignoring addresses, partitions and clusters. Other subjects match by the keys from
+subjects.py. A client that is gone and one that is new count as renamed if they are the only such pair with the same
+topics and groups. Unmatched subjects are listed as new or gone. For matched ones, values.py decides which properties
+have clearly changed; unknown values are skipped. The result is ordered by CATEGORIES, and changes within a category
+by KINDS and size, except that libraries and round trips come first.
+"""
 
 import re
 from collections import Counter, defaultdict
@@ -12,9 +19,9 @@ from kafka_pcap.console import plural
 from kafka_pcap.findings import SEVERITIES
 
 CATEGORIES = ("coverage", "finding", "presence", "setting", "measurement")  # The most important first.
-KINDS = ("error", "cluster", "broker", "producer", "consumer", "client", "group", "topic", "path")  # Likewise.
+KINDS = ("error", "cluster", "broker", "producer", "consumer", "client", "group", "topic", "path")  # In output order.
 FLOWS = ("producer", "consumer")
-# If one of these is unknown, the user would otherwise assume that it has not changed.
+# A note lists these properties if they are unknown, so that the user does not assume that they are unchanged.
 MAIN_PROPERTIES = ("library", "records/s", "committed lag at the end")
 
 
@@ -35,7 +42,7 @@ class Difference:
 
 
 def _finding_key(subject: str, names: Names) -> frozenset[tuple[str, str]]:
-    """Omits the addresses, the partition and the cluster, which vary between runs."""
+    """Returns a key for matching findings. It omits addresses, partition and cluster, which vary between runs."""
     parts = dict(part.partition("=")[::2] for part in subject.split("\t"))
     if "topic" in parts:
         parts["topic"] = names.topics.get(parts["topic"], parts["topic"])
@@ -45,7 +52,7 @@ def _finding_key(subject: str, names: Names) -> frozenset[tuple[str, str]]:
 
 
 def _effect_keys(subjects: str, names: Names) -> set[frozenset[tuple[str, str]]]:
-    """Returns the keys of an effect and of the similar ones that it stands for."""
+    """Returns the keys of an effect and of the similar ones that were merged into it."""
     return {_finding_key(subject, names) for subject in re.split(r"\t(?=kind=)", subjects)}
 
 
@@ -81,7 +88,10 @@ def _findings(before: Tables, after: Tables, names: Names) -> Iterator[Differenc
 
 
 def _find_renamed(before: dict[Subject, Values], after: dict[Subject, Values]) -> dict[str, str]:
-    """Another library brings another default client ID. Pairs the clients that alone share topics and groups."""
+    """Maps old client names to new ones, because switching libraries changes the default client ID.
+
+    Two unmatched clients are paired if no other unmatched client has the same topics and groups.
+    """
     uses: dict[frozenset[object], tuple[list[str], list[str]]] = defaultdict(lambda: ([], []))
     for side, (own, other) in enumerate(((before, after), (after, before))):
         flows = defaultdict(set)
@@ -101,7 +111,10 @@ def _label(subject: Subject, client_ids: dict[str, str]) -> str:
 def _presence(
     change: str, own: dict[Subject, Values], other: dict[Subject, Values], client_ids: dict[str, str]
 ) -> Iterator[Difference]:
-    """A producer or consumer stands for its client. A path is listed only if it is busy and encrypted."""
+    """Lists the subjects that only `own` has, except brokers.
+
+    Omits a client that is already listed as a producer or consumer, and a path unless it is busy and encrypted.
+    """
     missing = [subject for subject in own if subject not in other and subject.kind != "broker"]
     missing = [subject for subject in missing if subject.kind != "path" or own[subject].get("median wait in a turn")]
     covered = {Subject("client", subject.name) for subject in missing if subject.kind in FLOWS}
@@ -137,7 +150,7 @@ def _add_missing_errors(subjects: dict[Subject, Values], other: dict[Subject, Va
 
 
 def _with_gaps(found: list[Difference], before: Tables, after: Tables) -> list[Difference]:
-    """What a capture with gaps does not show may still exist."""
+    """Reports differing gaps, and softens "new" and "gone" where a capture's gaps may have hidden the subject."""
     old, new = (tables["summary"][0]["gaps"] for tables in (before, after))
     gaps = [Difference("coverage", "capture", "gaps", [old or "none"], [new or "none"])] if old != new else []
     labels = {"new": "newly seen" if old else "new", "gone": "not seen" if new else "gone"}
@@ -183,7 +196,7 @@ def find(old_tables: Tables, new_tables: Tables) -> tuple[list[Difference], list
             changed.append((KINDS.index(subject.kind), -max(size for _, size in changes), subject, changes))
     found += [difference for *_, changes in sorted(changed) for difference, _ in changes]
     found = _with_gaps(found, old_tables, new_tables)
-    # Another library or round trip often explains the other changes, so list it first.
+    # List a changed library or round trip first, because it often explains the other changes.
     found.sort(
         key=lambda each: (CATEGORIES.index(each.category), not each.change.startswith(("library", "round trip")))
     )

@@ -1,5 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Turns the rows of the plugin's tables into subjects with values, under keys that survive a deployment."""
+"""Turns the rows of the plugin's tables into subjects with values, under keys that survive a deployment.
+
+A subject is something to compare, such as a client, a topic or a network path. Clients are grouped by their ID without
+its GENERATED parts, topics by name, brokers by node ID, and connections by host and broker. The rows of a subject are
+combined into settings, rates and levels (values.py). A level is unknown if it has too few samples (the MIN_ constants).
+The _NOISE constants are the differences to ignore.
+"""
 
 import re
 from collections import Counter, defaultdict
@@ -15,7 +21,7 @@ Values = dict[str, Value | None]  # None is unknown.
 
 TABLES = ("summary", "findings", "producers", "consumers", "clients", "latency", "errors", "topic_ids", "connections")
 MIN_SAMPLES = 10  # For a median or an average.
-MIN_STEADY_SAMPLES = 100  # Fewer requests may all be from the start of the clients.
+MIN_STEADY_SAMPLES = 100  # With fewer requests, a median uses TAIL_NOISE, because all may be from client startup.
 MIN_TAIL_SAMPLES = 500  # For a 99th percentile.
 # In seconds:
 TIME_NOISE = 0.01
@@ -23,7 +29,7 @@ TAIL_NOISE = 0.1
 AGE_NOISE = 0.05
 ROUND_TRIP_NOISE = 0.002
 ACK_DELAY = 0.05
-MIN_TURNS = 30  # Fewer may all be from bootstrapping.
+MIN_TURNS = 30  # For a busy connection. Fewer turns may all be from bootstrapping.
 HANDSHAKE_SIZE = 4000  # Bytes of a typical TLS handshake.
 LAG_NOISE = 100  # Offsets.
 SHARE_NOISE = 25  # Percentage points.
@@ -79,7 +85,7 @@ def _average(total: int | None, count: int | None) -> Level | None:
 
 
 def _time(rows: list[Row], column: str, samples: str, noise: float, needed: int = MIN_SAMPLES) -> Level | None:
-    """Medians cannot be added, so this is the highest."""
+    """Returns the highest time among the rows with enough samples, because percentiles cannot be combined."""
     times = [row[column] for row in rows if row[column] is not None and (row[samples] or 0) >= needed]
     return Level(max(times), 2, noise, "seconds") if times else None
 
@@ -89,7 +95,7 @@ def _deliveries(row: Row) -> int:
 
 
 def _top_share(rows: list[Row], samples: Callable[[Row], int]) -> Level | None:
-    """Returns the average of the instances, weighted by their records."""
+    """Returns the busiest partition's share, averaged over the instances and weighted by their records."""
     known = [row for row in rows if row["top_share"] is not None and samples(row) >= MIN_SHARE_SAMPLES]
     if not (records := _total(known, "records")):
         return None
@@ -97,7 +103,10 @@ def _top_share(rows: list[Row], samples: Callable[[Row], int]) -> Level | None:
 
 
 def _idle_members(rows: list[Row]) -> Level | None:
-    """Counts the members of a busy group that received nothing. One without Fetch requests may use another broker."""
+    """Counts the members of a busy group that received nothing.
+
+    A member without Fetch requests counts only if it has no partitions, because it may use another broker.
+    """
     if sum(map(_deliveries, rows)) < MIN_SHARE_SAMPLES:
         return None
     members = _grouped((row for row in rows if not row["left"]), lambda row: (row["client_id"], row["address"]))
@@ -113,7 +122,7 @@ def is_encrypted(tables: Tables) -> bool:
 def _producer(rows: list[Row], duration: float) -> Values:
     records, requests = _total(rows, "records"), sum(row["requests"] for row in rows)
     sent = _total(rows, "records", "failed", "unanswered")
-    # Clients do not compress a batch that would grow.
+    # Ignore "none" next to another codec, because clients do not compress a batch that would grow.
     codecs = [sorted(set(row["codec"]) - {"none"}) or ["none"] if row["codec"] else [None] for row in rows]
     return {
         "acks": _setting("all" if row["acks"] == -1 else row["acks"] for row in rows),
@@ -129,7 +138,7 @@ def _producer(rows: list[Row], duration: float) -> Values:
 
 
 def _lag(rows: list[Row]) -> Level | None:
-    """The committed lag of a healthy consumer varies by what it reads between two commits."""
+    """Returns the total committed lag. Its noise allows for what a healthy consumer reads between two commits."""
     known = [row for row in rows if row["end_lag"] is not None]
     if not known or any(row["lag_unknown"] for row in rows):
         return None
@@ -140,7 +149,7 @@ def _lag(rows: list[Row]) -> Level | None:
 def _consumer(rows: list[Row], duration: float) -> Values:
     records = _total(rows, "records")
     burst = (records or 0) / max(sum(map(_deliveries, rows)), 1)
-    # The count is a lower bound, so an unknown row does not hide the others.
+    # Sum the known rows even if others are unknown, because the count is a lower bound.
     skipped = sum(row["skipped"] or 0 for row in rows) or _total(rows, "skipped")
     waits = (None if row["max_wait"] is None else round(row["max_wait"] * 1000) for row in rows)
     return {
@@ -164,12 +173,15 @@ def _client(rows: list[Row], duration: float) -> Values:
         **{name: _setting(used) for name, used in versions.items()},
         **_settings(rows, mechanism="SASL mechanism", user="user", rack="rack"),
         "instances": _setting([len(rows)]),
-        "requests/s": _rate(_total(rows, "requests"), duration, 10),  # A start or a rebalance takes several.
+        "requests/s": _rate(_total(rows, "requests"), duration, 10),  # Startups and rebalances cause bursts.
     }
 
 
 def _broker(rows: list[Row], with_network: set[str]) -> Values:
-    """`with_network` has the APIs whose round trip is unknown in either capture. It is then included on both sides."""
+    """Returns the median and p99 processing time of each API.
+
+    Adds the round trip for the APIs in `with_network`, because one of the captures could not subtract it.
+    """
     values: Values = {}
     for api, same in _grouped(sorted(rows, key=lambda row: -row["requests"]), lambda row: row["api"]):
         requests = sum(row["requests"] for row in same)
@@ -204,12 +216,12 @@ def _round_trip(rows: list[Row], columns: tuple[str, ...], noise: float) -> Leve
 
 
 def _volumes(rows: list[Row], duration: float) -> Values:
-    """The wait is that of the fastest busy connection, because the others may be long polls."""
+    """Returns the rates of turns and bytes, and the wait of the fastest busy connection: others may be long polls."""
     counts = [row["turns"] for row in rows if row["turns"] is not None]
     needed = max(MIN_TURNS, max(counts, default=0) / 4)
     waits = [row["turn_wait"] for row in rows if (row["turns"] or 0) >= needed]
     values: Values = {
-        "turns/s": Rate(sum(counts), duration, 10) if counts else None,  # Each new connection takes several.
+        "turns/s": Rate(sum(counts), duration, 10) if counts else None,  # Each new connection causes a burst.
         "median wait in a turn": Level(min(waits), 2, TIME_NOISE, "seconds") if waits and None not in waits else None,
     }
     for side in "sent", "received":
@@ -223,7 +235,7 @@ class Paths:
 
     def __init__(self, *captures: Tables) -> None:
         sides = list(map(_connections, captures))
-        # A capture without the TLS handshake lacks the server name.
+        # Name a broker by its endpoint if any connection lacks the server name, as when its handshake is missing.
         self._unnamed = {row["broker_endpoint"] for rows in sides for row in rows if not row["server_name"]}
         self._replaced = _replaced([{row["client_address"] for row in rows} for rows in sides], "hosts")
         self._replaced |= _replaced([set(map(self._broker, rows)) for rows in sides], "brokers")
@@ -239,7 +251,7 @@ class Paths:
         return f"from {self._replaced.get(host, host)} to {self._replaced.get(broker, broker)}"
 
     def collect(self, tables: Tables) -> dict[Subject, Values]:
-        """Only encrypted paths have volumes. For the others, the producers and consumers show them."""
+        """Returns each path's values. Only encrypted paths get volumes; producers and consumers show the others."""
         duration, subjects = tables["summary"][0]["duration"], {}
         for name, rows in _grouped(_connections(tables), self._name):
             bound = _round_trip(rows, ("rtt", "rtt_at_most"), ACK_DELAY) if name in self._unmeasured else None
@@ -318,9 +330,9 @@ def collect(tables: Tables, names: Names) -> dict[Subject, Values]:
     ):
         rows = [row for row in rows if row["topic"] or row["topic_id"]]
         for key, same in _grouped(rows, lambda row: (pattern(row["client_id"]), names.topic(row))):
-            if Subject("client", key[0]) in subjects:  # A response without its request has no client.
+            if Subject("client", key[0]) in subjects:  # Skip unmatched responses, which have no client.
                 subjects[Subject(kind, *key)] = describe(same, duration)
-    # A client's other requests may be in the encrypted connections of its host.
+    # Treat zero rates as unknown if a client's host has encrypted connections, which may hide its other requests.
     encrypted = {row["address"] for row in sections["path"] if row["encrypted"]}
     if any(row["address"] in encrypted for row in tables["clients"]):
         for values in subjects.values():

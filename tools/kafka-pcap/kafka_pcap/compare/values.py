@@ -3,6 +3,10 @@
 
 `change` takes a value of the same kind. It returns 0 if there is no clear difference, and otherwise its size, by which
 the changes are ordered.
+
+A Setting differs if one side has a value that the other is known to lack. A Rate must differ by a factor of
+MIN_RATE_RATIO and by MIN_DEVIATIONS standard deviations, assuming that bursts arrive at random. A Level must differ by
+a factor of its `min_ratio` and by more than its `noise`.
 """
 
 import math
@@ -28,7 +32,7 @@ def format_value(value: float | list[str], unit: str | None) -> str:
 
 @dataclass(frozen=True)
 class Setting:
-    """What the instances of a client use."""
+    """The values of one setting across the instances of a subject."""
 
     values: frozenset[str]
     is_partial: bool = False  # The value of an instance is unknown.
@@ -47,8 +51,8 @@ class Setting:
 class Rate:
     count: int
     duration: float  # In seconds.
-    burst: float = 1  # How many arrive together, on average.
-    is_rare: bool = False  # A single one matters if the other capture has none.
+    burst: float = 1  # How many events arrive together, on average.
+    is_rare: bool = False  # A single event is a clear difference if the other capture has none.
     unit = "per second"
 
     @property

@@ -55,7 +55,8 @@ def leaving_sudo(variables: dict[str, str]) -> Iterator[None]:
     """Under sudo, becomes the invoking user, and restores that user's environment in `variables` and os.environ.
 
     Only processes that start within the block have root's privileges, and the user can still send them signals.
-    A root shell is no exception, because the invoking user can forge its signs: SUDO_COMMAND and the parent process.
+    Drops the privileges even in a root shell that sudo started. Such a shell could be recognized only by SUDO_COMMAND
+    or the parent process, and the invoking user can forge both.
     Raises Error if the variables name no valid user and group.
     """
     import pwd  # Windows lacks it.

@@ -15,7 +15,7 @@ from kafka_pcap import plugin
 from kafka_pcap.parquet import read_parquet
 
 TABLES = ("messages", "partitions", "topic_ids", "findings", "timeline", "windows", *plugin.MEASUREMENTS)
-WITH_DOUBTFUL_NAMES = ("messages", "partitions")  # views.sql omits these names.
+WITH_UNCONFIRMED_NAMES = ("messages", "partitions")  # views.sql omits these names.
 MAX_FINDINGS = 50
 MAX_FINDINGS_OF_A_KIND = 10
 MAX_BROKERS = 8
@@ -53,7 +53,7 @@ class Tables:
     def __init__(self, db: duckdb.DuckDBPyConnection, folder: Path) -> None:
         self._db = db
         for name in TABLES:
-            view = f"raw_{name}" if name in WITH_DOUBTFUL_NAMES else name
+            view = f"raw_{name}" if name in WITH_UNCONFIRMED_NAMES else name
             db.execute(f"CREATE VIEW {view} AS FROM {read_parquet(folder / f'{name}.parquet')}")
         db.execute(Path(__file__).with_name("views.sql").read_text(encoding="utf-8"))
         self._rank(
@@ -139,7 +139,7 @@ class Tables:
 
     def unnamed_messages(self) -> int:
         """Returns the number of unconfirmed messages of which a name is omitted."""
-        query = "SELECT count(DISTINCT message) AS total FROM doubts SEMI JOIN hidden USING (name)"
+        query = "SELECT count(DISTINCT message) AS total FROM unconfirmed_names SEMI JOIN hidden USING (name)"
         return int(self._rows(query)[0]["total"])
 
     def files(self) -> list[str]:

@@ -9,11 +9,11 @@ SELECT hash(client_address, client_port, broker_address, coalesce(request_key, r
 FROM raw_messages WHERE unconfirmed;
 CREATE VIEW parts AS
 SELECT *, hash(client_address, client_port, broker_address, message_key) AS part FROM raw_partitions;
-CREATE TABLE doubts AS
+CREATE TABLE unconfirmed_names AS
 SELECT message, unnest(names) AS name FROM unconfirmed
 UNION SELECT message, unnest([topic, topic_id]) FROM parts JOIN unconfirmed USING (part);
 -- A topic's name next to its ID was inferred, perhaps from an unconfirmed message.
-CREATE TABLE hidden AS SELECT DISTINCT name FROM doubts ANTI JOIN (
+CREATE TABLE hidden AS SELECT DISTINCT name FROM unconfirmed_names ANTI JOIN (
     SELECT unnest([client_id, group_id, transactional_id]) AS name FROM raw_messages WHERE NOT unconfirmed
     UNION ALL SELECT coalesce(topic_id, topic) FROM parts ANTI JOIN unconfirmed USING (part)
     UNION ALL SELECT unnest([topic, topic_id]) FROM topic_ids

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/doubts.h"
+#include "history/unconfirmed.h"
 
 #include "containers/list.h"
 #include "history/authentications.h"
@@ -8,23 +8,23 @@
 #include "wire/body.h"
 #include "wire/text/uuid.h"
 
-struct kafka_doubt *kafka_chain_add(struct kafka_chain *chain, wmem_allocator_t *scope, uint32_t position,
-                                    uint32_t size, bool starts_stream)
+struct kafka_confirmation *kafka_chain_add(struct kafka_chain *chain, wmem_allocator_t *scope, uint32_t position,
+                                           uint32_t size, bool starts_stream)
 {
     bool follows = chain->size > 0 && position == chain->position + chain->size;
-    struct kafka_doubt *previous = chain->doubt;
+    struct kafka_confirmation *previous = chain->confirmation;
 
     if (starts_stream || (follows && !kafka_is_unconfirmed(previous))) {
-        chain->doubt = NULL;
+        chain->confirmation = NULL;
     } else if (chain->size == 0 || position != chain->position) {
-        chain->doubt = wmem_new0(scope, struct kafka_doubt);
+        chain->confirmation = wmem_new0(scope, struct kafka_confirmation);
         if (follows) {
-            previous->next = chain->doubt;
+            previous->next = chain->confirmation;
         }
     }
     chain->position = position;
     chain->size = size;
-    return chain->doubt;
+    return chain->confirmation;
 }
 
 static struct kafka_string *string_at(wmem_array_t *list, uint32_t index)
@@ -32,51 +32,52 @@ static struct kafka_string *string_at(wmem_array_t *list, uint32_t index)
     return *(struct kafka_string **)wmem_array_index(list, index);
 }
 
-static void confirm(const struct kafka_history *history, struct kafka_doubt *doubt)
+static void confirm(const struct kafka_history *history, struct kafka_confirmation *confirmation)
 {
-    for (; kafka_is_unconfirmed(doubt); doubt = doubt->next) {
-        doubt->is_confirmed = true;
-        for (uint32_t i = 0; i < kafka_list_count(doubt->names); i++) {
-            kafka_strings_confirm(history->model->strings, string_at(doubt->names, i));
+    for (; kafka_is_unconfirmed(confirmation); confirmation = confirmation->next) {
+        confirmation->is_confirmed = true;
+        for (uint32_t i = 0; i < kafka_list_count(confirmation->names); i++) {
+            kafka_strings_confirm(history->model->strings, string_at(confirmation->names, i));
         }
     }
 }
 
-void kafka_doubts_track_response(const struct kafka_history *history, struct kafka_connection *connection,
-                                 const struct kafka_pdu *response, struct kafka_doubt *doubt)
+void kafka_unconfirmed_track_response(const struct kafka_history *history, struct kafka_connection *connection,
+                                      const struct kafka_pdu *response, struct kafka_confirmation *confirmation)
 {
     const struct kafka_exchange *exchange = response->exchange;
 
     /* A counter in a record may equal the correlation ID of a real request. Brokers respond in order. */
-    if (response->valid_size == 0 && (!kafka_is_unconfirmed(exchange->doubt) ||
+    if (response->valid_size == 0 && (!kafka_is_unconfirmed(exchange->confirmation) ||
                                       (exchange->number == connection->last_answered &&
                                        kafka_connection_peek(connection, exchange->correlation_id) == NULL))) {
-        confirm(history, doubt);
-        confirm(history, exchange->doubt);
+        confirm(history, confirmation);
+        confirm(history, exchange->confirmation);
     }
 }
 
 struct walk {
     struct kafka_strings *strings;
-    struct kafka_doubt *doubt;
+    struct kafka_confirmation *confirmation;
     const struct kafka_cursor *bytes;
 };
 
-static void add_name(const struct kafka_strings *strings, struct kafka_doubt *doubt, const struct kafka_string *name)
+static void add_name(const struct kafka_strings *strings, struct kafka_confirmation *confirmation,
+                     const struct kafka_string *name)
 {
-    kafka_list_add(&doubt->names, strings->scope, (const void *)&name, sizeof(struct kafka_string *));
+    kafka_list_add(&confirmation->names, strings->scope, (const void *)&name, sizeof(struct kafka_string *));
 }
 
 static void track_text(const struct walk *walk, const char *text)
 {
     struct kafka_string *known = wmem_map_lookup(walk->strings->all, text);
 
-    if (!kafka_is_unconfirmed(walk->doubt)) {
+    if (!kafka_is_unconfirmed(walk->confirmation)) {
         kafka_strings_confirm(walk->strings, known);
     } else if (known == NULL) {
         (void)kafka_strings_intern(walk->strings, text, true);
-    } else if (known->is_doubtful) {
-        add_name(walk->strings, walk->doubt, known);
+    } else if (known->is_unconfirmed) {
+        add_name(walk->strings, walk->confirmation, known);
     }
 }
 
@@ -131,17 +132,18 @@ static void track_request(struct walk *walk)
     }
 }
 
-void kafka_doubts_begin(struct kafka_history *history, struct kafka_doubt *doubt, const struct kafka_pdu *pdu,
-                        const struct kafka_cursor *bytes, const struct kafka_assumption *assumption)
+void kafka_unconfirmed_begin(struct kafka_history *history, struct kafka_confirmation *confirmation,
+                             const struct kafka_pdu *pdu, const struct kafka_cursor *bytes,
+                             const struct kafka_assumption *assumption)
 {
-    struct walk walk = {history->model->strings, doubt, bytes};
+    struct walk walk = {history->model->strings, confirmation, bytes};
     struct kafka_body body;
     int16_t api_key;
     int16_t version;
 
-    walk.strings->doubts_new = kafka_is_unconfirmed(doubt);
-    history->doubted_count = kafka_list_count(walk.strings->doubted);
-    if (!walk.strings->doubts_new && walk.strings->doubtful_count == 0) {
+    walk.strings->in_unconfirmed_message = kafka_is_unconfirmed(confirmation);
+    history->first_new_name = kafka_list_count(walk.strings->ever_unconfirmed);
+    if (!walk.strings->in_unconfirmed_message && walk.strings->unconfirmed_count == 0) {
         return;
     }
     if (pdu->kind == KAFKA_PDU_REQUEST) {
@@ -153,12 +155,12 @@ void kafka_doubts_begin(struct kafka_history *history, struct kafka_doubt *doubt
     }
 }
 
-void kafka_doubts_end(struct kafka_history *history, struct kafka_doubt *doubt,
-                      const struct kafka_connection *connection)
+void kafka_unconfirmed_end(struct kafka_history *history, struct kafka_confirmation *confirmation,
+                           const struct kafka_connection *connection)
 {
     struct kafka_strings *strings = history->model->strings;
 
-    if (!strings->doubts_new) {
+    if (!strings->in_unconfirmed_message) {
         return;
     }
     /* The user in a raw SASL token would otherwise enter the model with the next request. */
@@ -166,32 +168,33 @@ void kafka_doubts_end(struct kafka_history *history, struct kafka_doubt *doubt,
     if (user != NULL) {
         (void)kafka_model_intern(history->model, *user);
     }
-    strings->doubts_new = false;
-    for (uint32_t i = history->doubted_count; i < kafka_list_count(strings->doubted); i++) {
-        add_name(strings, doubt, string_at(strings->doubted, i));
+    strings->in_unconfirmed_message = false;
+    for (uint32_t i = history->first_new_name; i < kafka_list_count(strings->ever_unconfirmed); i++) {
+        add_name(strings, confirmation, string_at(strings->ever_unconfirmed, i));
     }
-    if (doubt->names != NULL && !doubt->is_listed && !kafka_tcp_is_copy(connection->tcp)) {
-        doubt->is_listed = true;
-        kafka_list_add(&history->doubts, history->scope, (const void *)&doubt, sizeof(struct kafka_doubt *));
+    if (confirmation->names != NULL && !confirmation->is_listed && !kafka_tcp_is_copy(connection->tcp)) {
+        confirmation->is_listed = true;
+        kafka_list_add(&history->unconfirmed, history->scope, (const void *)&confirmation,
+                       sizeof(struct kafka_confirmation *));
     }
 }
 
-bool kafka_has_doubtful_name(const struct kafka_doubt *doubt)
+bool kafka_has_unconfirmed_name(const struct kafka_confirmation *confirmation)
 {
-    for (uint32_t i = 0; doubt != NULL && i < kafka_list_count(doubt->names); i++) {
-        if (string_at(doubt->names, i)->is_doubtful) {
+    for (uint32_t i = 0; confirmation != NULL && i < kafka_list_count(confirmation->names); i++) {
+        if (string_at(confirmation->names, i)->is_unconfirmed) {
             return true;
         }
     }
     return false;
 }
 
-uint64_t kafka_doubts_count(const struct kafka_history *history)
+uint64_t kafka_unconfirmed_count(const struct kafka_history *history)
 {
     uint64_t count = 0;
 
-    for (uint32_t i = 0; i < kafka_list_count(history->doubts); i++) {
-        count += kafka_has_doubtful_name(*(struct kafka_doubt **)wmem_array_index(history->doubts, i));
+    for (uint32_t i = 0; i < kafka_list_count(history->unconfirmed); i++) {
+        count += kafka_has_unconfirmed_name(*(struct kafka_confirmation **)wmem_array_index(history->unconfirmed, i));
     }
     return count;
 }
