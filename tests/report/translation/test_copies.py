@@ -33,8 +33,14 @@ INCIDENTS = sorted(
     f"{folder}/{path.name.split('.')[0]}"
     for folder in ("incidents", "staged", "drills")
     for path in (CASES / folder).glob("*.pcap*")
+    if not path.name.startswith("advertised-localhost.")  # already has both legs
 )
-QUICK_INCIDENTS = {"incidents/broker-killed", "staged/retry-duplicates", "drills/certificate-not-trusted"}
+QUICK_INCIDENTS = {
+    "incidents/broker-killed",
+    "staged/retry-duplicates",
+    "drills/certificate-not-trusted",
+    "drills/healthy-burst",
+}
 
 
 @PASSES
