@@ -209,9 +209,14 @@ static void match_dead_member(void *name G_GNUC_UNUSED, void *value, void *conte
     }
 }
 
-static void report_wait(struct kafka_finding_report *report, const struct group *group, const struct join_wait *wait)
+/* Reports a wait, unless it is short or the member may be surplus. Returns whether it did. */
+static bool report_wait(struct kafka_finding_report *report, const struct group *group, const struct join_wait *wait)
 {
     const struct kafka_member_event *join = wait->join;
+
+    if (wait->duration < MIN_WAIT || join->identity == NULL) {
+        return false;
+    }
     const struct kafka_key subject = {.client = join->identity->client, .group = kafka_lru_key(group)->group};
     struct search search = {.wait = wait};
     struct kafka_evidence evidence = {0};
@@ -224,7 +229,7 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
     }
     if (!is_classic(wait) && !has_laggard && search.dead == NULL &&
         (!wait->has_ended || wait->duration < MIN_UNEXPLAINED_WAIT)) {
-        return;
+        return false;
     }
     kafka_evidence_add(&evidence, &join->at);
     kafka_evidence_add(&evidence, &wait->answered);
@@ -254,6 +259,7 @@ static void report_wait(struct kafka_finding_report *report, const struct group 
     if (is_classic(wait) && search.dead == NULL && join->rebalance_timeout > 0) {
         kafka_finding_observe(report, finding, "The rebalance timeout is %" PRId64 " ms", join->rebalance_timeout);
     }
+    return true;
 }
 
 /* Reports a member that delayed a rebalance, when the capture shows no member that waited long for it. */
@@ -286,10 +292,10 @@ static void report_findings(const void *context, struct kafka_finding_report *re
     }
     for (const struct group *each = NULL; (each = kafka_lru_next(state->groups, each)) != NULL;) {
         const struct join_wait *wait = kafka_lru_get(pending, kafka_lru_key(each));
-        wait = wait->duration > each->longest.duration ? wait : &each->longest;
-        if (wait->duration >= MIN_WAIT && wait->join->identity != NULL) {
-            report_wait(report, each, wait);
-        } else if (kafka_evidence_duration(&each->delay) >= MIN_WAIT) {
+        if (wait->duration > each->longest.duration && report_wait(report, each, wait)) {
+            continue;
+        }
+        if (!report_wait(report, each, &each->longest) && kafka_evidence_duration(&each->delay) >= MIN_WAIT) {
             report_laggard(report, each);
         }
     }

@@ -84,6 +84,17 @@ static void track_request(struct client *client, const struct kafka_decoded *mes
     }
 }
 
+/* Returns the first partition that a broker leads in a Metadata response, or NULL. */
+static struct kafka_partition *find_led_partition(const struct kafka_decoded *message, int32_t broker)
+{
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        if (item->leader == broker) {
+            return item->partition;
+        }
+    }
+    return NULL;
+}
+
 static void track_metadata(struct client *client, const struct kafka_decoded *message)
 {
     struct kafka_lru *listeners = kafka_lru_new_totals(message->pool, sizeof(uint32_t));
@@ -104,9 +115,10 @@ static void track_metadata(struct client *client, const struct kafka_decoded *me
             client->shared_count = *count;
             kafka_evidence_add(&client->misrouted, &message->info.at);
         }
-        if (client->leader.host == NULL && kafka_lru_find(leaders, &(struct kafka_key){.number = broker.id}) != NULL) {
+        if (client->leader.host == NULL && broker.host != NULL &&
+            kafka_lru_find(leaders, &(struct kafka_key){.number = broker.id}) != NULL) {
             client->leader = broker;
-            client->leader.first_led[0] = kafka_next_item(message, NULL)->partition;
+            client->leader.first_led[0] = find_led_partition(message, broker.id);
         }
     }
     if (leader_count > 0) {

@@ -2,10 +2,10 @@
 /*
  * request-stalled and broker-frozen for TLS without keys (net/waits.h).
  *
- * The time that a request allows is unreadable. The longest and the pending wait of each connection therefore count if
- * they reach KAFKA_MIN_STALL and are unusual for that connection (MIN_RATIO). Waits with packet loss, and clients that
- * expect no response (MAX_BURSTS), are exempt. The broker is frozen if it sent nothing during several overlapping
- * waits, although its host acknowledged packets.
+ * Encryption hides how long a request lets the broker wait. The longest and the pending wait of each connection
+ * therefore count if they reach KAFKA_MIN_STALL and are unusual for that connection (MIN_RATIO). Waits with packet
+ * loss, and clients that expect no response (MAX_BURSTS), are exempt. The broker is frozen if it sent nothing during
+ * several overlapping waits, although its host acknowledged packets.
  */
 #include "findings/detector.h"
 #include "findings/network/links.h"
@@ -23,7 +23,7 @@ struct stalls {
     const struct kafka_link *link; /* of the longest */
     int64_t count;
     int64_t silent;                  /* overlapping waits during which the broker sent nothing at all */
-    enum kafka_silence_kind silence; /* the most specific one */
+    enum kafka_silence_kind silence; /* the most specific silence among those waits */
     bool is_abandoned;
 };
 
@@ -44,13 +44,16 @@ static void add_wait(struct kafka_lru *brokers, const struct kafka_link *link, c
     bool overlaps = kafka_period_length(kafka_period_intersect(period, stalls->longest)) > 0;
     if (kafka_period_length(period) > kafka_period_length(stalls->longest)) {
         stalls->silent = overlaps ? stalls->silent : 0;
+        stalls->silence = overlaps ? stalls->silence : KAFKA_NOT_SILENT;
         stalls->longest = period;
         stalls->link = link;
         overlaps = true;
     }
     stalls->count++;
-    stalls->silent += overlaps && wait->silence != KAFKA_NOT_SILENT;
-    stalls->silence = MAX(stalls->silence, wait->silence);
+    if (overlaps && wait->silence != KAFKA_NOT_SILENT) {
+        stalls->silent++;
+        stalls->silence = MAX(stalls->silence, wait->silence);
+    }
     stalls->is_abandoned |= is_abandoned;
     kafka_evidence_add(&stalls->evidence, &wait->start);
     kafka_evidence_add(&stalls->evidence, &wait->end);

@@ -92,7 +92,8 @@ struct state {
     struct kafka_lru *quoted;  /* set of the errors whose message has been copied */
     struct kafka_lru *defects; /* exchange and partition → struct kafka_record_defects, if there are any */
     bool has_errors;
-    uint32_t broker_count;
+    uint32_t broker_count; /* in the latest Metadata response */
+    const char *cluster;   /* that sent that response, or NULL */
 };
 
 /* Returns whether a producer or consumer needs this API to do its work. */
@@ -346,10 +347,12 @@ static void on_error(void *context, const struct kafka_decoded *message, const s
     bool is_quoted = !may_echo_secret && error->message.length > 0 && kafka_lru_add(state->quoted, &origin);
     const struct kafka_record_defects *defects =
         kafka_lru_find(state->defects, &(struct kafka_key){.partition = partition, .object = message->exchange});
+    bool is_size_known =
+        !kafka_has_several_clusters(model) || kafka_peer_cluster(model, &message->connection->broker) == state->cluster;
     const struct input input = {
         .response = kafka_occurrence_in(message, partition),
         .threshold = threshold,
-        .explanation = kafka_explain_error(message, error, partition, defects, state->broker_count),
+        .explanation = kafka_explain_error(message, error, partition, defects, is_size_known ? state->broker_count : 0),
         .owner = owner,
         .quote = is_quoted ? kafka_model_intern(model, error->message) : NULL,
         .code = error->code,
@@ -391,6 +394,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
     const struct kafka_contents *contents = kafka_contents(message);
     if (api_key == KAFKA_API_METADATA && contents->result == KAFKA_WALK_COMPLETE) {
         state->broker_count = kafka_list_count(contents->brokers);
+        state->cluster = kafka_peer_cluster(message->history->model, &message->connection->broker);
         if (state->has_errors) {
             track_recovered_topics(state, message);
         }

@@ -365,6 +365,17 @@ def test_member_that_keeps_its_partitions(t: Traffic, duration=15000, epochs=(1,
         t.wait(duration)
 
 
+@expect("rebalance-stalled", found().having("without releasing its partitions", client_id="old"))
+def test_surplus_member_does_not_hide_a_stall(t: Traffic):
+    old, new, surplus = (Client(t, name, member=name, topic=Topic(name)) for name in ("old", "new", "surplus"))
+    surplus.consumer_heartbeat(0, granted=2, is_assigned=False)
+    for epoch in 1, 1, 2, 2:
+        new.consumer_heartbeat(2)
+        old.consumer_heartbeat(epoch)
+        surplus.consumer_heartbeat(2, is_assigned=False)
+        t.wait(15000)
+
+
 @expect("idle-members", found(), absent(duration=9999))
 def test_member_without_a_first_assignment(t: Traffic, duration=10000):
     consumer = Client(t)

@@ -257,8 +257,8 @@ def tls_record(connection: Connection, side: str) -> None:
     connection.send(side, b"\x17\x03\x03\0\x40" + bytes(64))
 
 
-def stall_encrypted(t: Traffic, count: int, delay: int, usual: int) -> None:
-    connections = [Connection(t, 20000 + i, 9093, "10.0.0.1", "10.0.1.1").open() for i in range(count)]
+def stall_encrypted(t: Traffic, count: int, delay: int, usual: int, is_alive: bool = True) -> None:
+    connections = [Connection(t, 20000 + len(t.frames) + i, 9093, "10.0.0.1", "10.0.1.1").open() for i in range(count)]
     for connection in connections:
         connection.request(b"\x16\x03\x03\0\4\1\0\0\0")
         connection.response(b"\x16\x03\x03\0\4\2\0\0\0")
@@ -267,7 +267,8 @@ def stall_encrypted(t: Traffic, count: int, delay: int, usual: int) -> None:
             tls_record(connection, CLIENT)
             connection.flags(SERVER, ACK)
         t.wait(wait / 2)
-        connections[0].flags(SERVER, ACK)
+        if is_alive:
+            connections[0].flags(SERVER, ACK)
         t.wait(wait / 2)
         for connection in connections:
             tls_record(connection, SERVER)
@@ -281,6 +282,12 @@ def test_a_stall_on_one_encrypted_connection(t: Traffic, delay=5000, usual=10):
 @expect("broker-frozen", found().having("10.0.1.1:9093", severity="warning"), absent(usual=5000))
 def test_a_stall_on_all_encrypted_connections(t: Traffic, usual=10):
     stall_encrypted(t, 2, 5000, usual)
+
+
+@expect("request-stalled", *(found(step=step).having("took up to 8.0 s", severity="warning") for step in (1, -1)))
+def test_another_encrypted_stall_does_not_show_that_the_host_was_reachable(t: Traffic, step):
+    for count, delay, is_alive in [(1, 5000, True), (2, 8000, False)][::step]:
+        stall_encrypted(t, count, delay, 10, is_alive)
 
 
 @expect(
@@ -442,10 +449,13 @@ def test_a_stale_leader(t: Traffic, leader=2):
     "persistent-error",
     found().having("has 2 running brokers"),
     found(brokers=(1, 2, 3)).having("too few in-sync replicas"),
+    found(brokers=(1, 2, 3), has_other_cluster=True).having("too few in-sync replicas"),
 )
-def test_too_few_brokers_for_a_coordinator(t: Traffic, brokers=(1, 2)):
+def test_too_few_brokers_for_a_coordinator(t: Traffic, brokers=(1, 2), has_other_cluster=False):
     client = Client(t)
     client.metadata(brokers)
+    if has_other_cluster:
+        Client(t, "other", broker=9).metadata((9,), cluster_id="other")
     for _ in range(16):
         answer = int32(0) + int16(NO_COORDINATOR) + compact(None) + int32(-1) + compact("") + int32(-1)
         client.exchange(FIND_COORDINATOR, 3, compact("group") + b"\0", answer)
@@ -456,6 +466,20 @@ def describe(client: Client, error: int, partitions: bytes = b"\1", brokers: Seq
     nodes = structs(*(int32(node) + compact(f"10.0.1.{node}") + int32(9092) + compact(None) for node in brokers))
     topic = int16(error) + compact("orders") + b"\0" + partitions + int32(0)
     client.exchange(METADATA, 9, bytes(4), int32(0) + nodes + compact("c") + int32(-1) + structs(topic) + int32(0))
+
+
+@expect("advertised-unreachable", found().having(broker=1, topic="led-by-1"))
+def test_uncontacted_leader_is_named_with_its_own_topic(t: Traffic):
+    client = Client(t, broker=9)
+    nodes = structs(*(int32(node) + compact(f"b{node}.example") + int32(9092) + compact(None) for node in (1, 2)))
+    topics = []
+    for leader in 2, 1:
+        partition = int16(0) + int32(0) + int32(leader) + int32(0) + 3 * structs()
+        topics.append(int16(0) + compact(f"led-by-{leader}") + b"\0" + structs(partition) + int32(0))
+    answer = int32(0) + nodes + compact("c") + int32(-1) + structs(*topics) + int32(0)
+    for _ in range(5):
+        client.exchange(METADATA, 9, bytes(4), answer)
+        t.wait(3000)
 
 
 @expect("persistent-error", found(), absent(recovers=True))
