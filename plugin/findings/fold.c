@@ -2,7 +2,7 @@
 /*
  * Folds findings in two steps. First, each finding gets at most one cause, from the first of `rules` that matches: the
  * two must have the rule's kinds, share what it requires, and be close in time (LEAD, SLACK). explains() has the
- * exceptions. An effect is listed under the start of its chain of causes. Second, unless the report keeps similar
+ * exceptions. An effect is listed under the root of its chain of causes. Second, unless the report keeps similar
  * findings, those with the same fault are merged if they are at most SLACK apart or are effects of the same cause.
  */
 #include "findings/fold.h"
@@ -255,7 +255,7 @@ struct causes {
     const struct node *end;
 };
 
-/* Returns the start of a node's chain of causes, under which all effects in the chain are listed. */
+/* Returns the root of a node's chain of causes, under which all effects in the chain are listed. */
 static const struct node *find_root(const struct node *node)
 {
     while (node->cause != NULL) {

@@ -322,7 +322,7 @@ void kafka_connection_check_order(struct kafka_connection *connection, const str
     const struct kafka_pdu *latest = connection->latest_response;
     struct kafka_exchange *exchange = response->exchange;
 
-    /* The match is uncertain if the correlation ID is in use again, or may be in a request that is missing. */
+    /* Skip an uncertain match: the request may be misframed, or a pending or missing one may have the same ID. */
     if (exchange->may_be_misframed || kafka_connection_peek(connection, exchange->correlation_id) != NULL ||
         connection->lost_frame > exchange->request_frame) {
         return;

@@ -19,7 +19,7 @@ struct kafka_confirmation {
     wmem_array_t *names;             /* its struct kafka_string * that were unconfirmed, or NULL */
 };
 
-/* The functions that take a confirmation accept NULL for a message that has always been confirmed. */
+/* Returns whether a message is still unconfirmed. Here and below, NULL means that it was confirmed on arrival. */
 static inline bool kafka_is_unconfirmed(const struct kafka_confirmation *confirmation)
 {
     return confirmation != NULL && !confirmation->is_confirmed;
@@ -32,7 +32,7 @@ static inline bool kafka_is_unconfirmed(const struct kafka_confirmation *confirm
 struct kafka_confirmation *kafka_chain_add(struct kafka_chain *chain, wmem_allocator_t *scope, uint32_t position,
                                            uint32_t size, bool starts_stream);
 
-/* Confirms the exchange of a tracked response, and the requests that follow it, unless the match may be chance. */
+/* Confirms the exchange of a tracked response, and the messages after it, unless the match may be accidental. */
 void kafka_unconfirmed_track_response(const struct kafka_history *history, struct kafka_connection *connection,
                                       const struct kafka_pdu *response, struct kafka_confirmation *confirmation);
 
@@ -50,7 +50,7 @@ void kafka_unconfirmed_end(struct kafka_history *history, struct kafka_confirmat
 /* Returns whether a message has a name that is still unconfirmed. */
 bool kafka_has_unconfirmed_name(const struct kafka_confirmation *confirmation);
 
-/* Returns the number of such messages. */
+/* Returns the number of messages with a name that is still unconfirmed. */
 uint64_t kafka_unconfirmed_count(const struct kafka_history *history);
 
 #endif

@@ -61,8 +61,10 @@ bool kafka_allows_findings(void);
 bool kafka_wants_findings(void);
 void kafka_request_findings(void);
 
-/* Returns whether a table may have to hide unconfirmed names (history/unconfirmed.h). In the GUI, tables are opened
- * later. */
+/*
+ * Returns whether a table may have to hide unconfirmed names (history/unconfirmed.h). Always true in the GUI, where a
+ * table may be opened after the first pass.
+ */
 bool kafka_wants_unconfirmed_names(void);
 void kafka_request_unconfirmed_names(void);
 

@@ -125,7 +125,7 @@ struct kafka_topic_row {
     int64_t fetches;
     int64_t empty_fetches;
     int64_t commits;
-    int64_t owned;     /* partitions that it was the last to fetch, commit or be assigned */
+    int64_t owned;     /* partitions assigned to it, or else last fetched or committed by it */
     int64_t start_lag; /* start_lag, end_lag and fetch_lag are sums over the partitions that it owns */
     int64_t end_lag;
     int64_t fetch_lag;

@@ -287,7 +287,7 @@ static void count_offsets(struct kafka_meter *meter, const struct kafka_decoded 
 }
 
 /*
- * Points row->end to the highest offset that the client's group has received. Carries the offset over if the key
+ * Points row->end to the end of the offsets that the client's group has received. Carries the offset over if the key
  * changes, because the group or the topic's ID may become known after the first records.
  */
 static void attach_end(const struct kafka_meter *meter, struct kafka_metered_partition *row)

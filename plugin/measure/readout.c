@@ -330,7 +330,7 @@ static void add_lookups(const struct builder *builder, const struct kafka_metere
     }
 }
 
-/* Sets a consumer's group. Without evidence, uses the client's only group, unless that reads other topics. */
+/* Sets a consumer's group. Without evidence, uses the client's only group, unless it is known to read other topics. */
 static void choose_group(const struct builder *builder, struct topic_sum *sum)
 {
     struct kafka_topic_row *row = &sum->row;
@@ -347,7 +347,7 @@ static void choose_group(const struct builder *builder, struct topic_sum *sum)
     client->has_stray_commit |= row->activity.commits.count > 0 && row->activity.requests.count == 0;
 }
 
-static void hold_partition(const struct builder *builder, const struct kafka_partition_row *part)
+static void own_partition(const struct builder *builder, const struct kafka_partition_row *part)
 {
     bool is_share = part->origin == KAFKA_SET_SHARE_FETCH;
     struct topic_sum *sum = (part->origin == KAFKA_SET_FETCH || is_share) && !part->is_replication && !part->is_covered
@@ -363,7 +363,7 @@ static void hold_partition(const struct builder *builder, const struct kafka_par
     }
 }
 
-/* Returns whether the owner's assignment no longer has the partition. Its new owner commits outside the capture. */
+/* Returns whether the partition was revoked from its last known owner, so that later commits are not captured. */
 static bool is_revoked(const struct builder *builder, const struct owner *owner)
 {
     const struct kafka_topic_row *row = &owner->sum->row;
@@ -468,11 +468,11 @@ static void complete_consumer(const struct builder *builder, struct topic_sum *s
         row->assigned = -1;
         return;
     }
-    bool may_hold_elsewhere = row->assigned < 0 && kafka_list_count(assignment_of(membership->latest)) > 0 &&
-                              (is_unnamed || client->has_unnamed_fetch);
+    bool may_own_elsewhere = row->assigned < 0 && kafka_list_count(assignment_of(membership->latest)) > 0 &&
+                             (is_unnamed || client->has_unnamed_fetch);
     row->is_member = membership->latest->is_active;
     row->members = row->is_member ? membership->key.group->active.length : membership->latest->group_size;
-    row->assigned = membership->lacks_assignment || may_hold_elsewhere ? -1 : MAX(row->assigned, 0);
+    row->assigned = membership->lacks_assignment || may_own_elsewhere ? -1 : MAX(row->assigned, 0);
 }
 
 static int compare_rows(const void *one, const void *other)
@@ -589,7 +589,7 @@ const struct kafka_measurements *kafka_meter_read(const struct kafka_meter *mete
         }
     }
     KAFKA_FOR_EACH (const struct kafka_partition_row, part, partitions) {
-        hold_partition(&builder, part);
+        own_partition(&builder, part);
     }
     KAFKA_FOR_EACH (const struct owner, owner, builder.owners.list) {
         add_lags(&builder, owner);

@@ -24,23 +24,26 @@ struct kafka_strings {
     wmem_allocator_t *scope;
     wmem_map_t *all;                /* key → struct kafka_string */
     wmem_array_t *ever_unconfirmed; /* struct kafka_string * that have ever been unconfirmed, or NULL */
-    uint32_t unconfirmed_count;     /* those that still are */
+    uint32_t unconfirmed_count;     /* names that are still unconfirmed */
     bool in_unconfirmed_message;    /* set while an unconfirmed message is tracked */
 };
 
 /* Allocates an empty set that lives as long as `scope`. */
 struct kafka_strings *kafka_strings_new(wmem_allocator_t *scope);
 
-/* Returns the entry for a text, adding it if needed. A new one is unconfirmed if both `in_unconfirmed_message` and
- * `is_quoted` hold.
+/*
+ * Returns the entry for a text, adding it if needed. `is_quoted` means that the text comes from the current message. A
+ * new, nonempty entry is then unconfirmed if that message is.
  */
 struct kafka_string *kafka_strings_intern(struct kafka_strings *strings, const char *text, bool is_quoted);
 
 /* Confirms an entry, which may be NULL. */
 void kafka_strings_confirm(struct kafka_strings *strings, struct kafka_string *string);
 
-/* Replaces the text of the unconfirmed names with KAFKA_HIDDEN_NAME, or restores it. That changes its length. Restore
- * it before the next packet. */
+/*
+ * Replaces the text of unconfirmed names with KAFKA_HIDDEN_NAME, or restores it. That changes its length. Restore it
+ * before the next packet.
+ */
 void kafka_strings_hide(const struct kafka_strings *strings, bool is_hidden);
 
 /*

@@ -2,7 +2,7 @@
 /*
  * Finds the close of a connection: the first captured FIN, RST or closing TLS alert. If its sender had already
  * acknowledged the other side's close, that one counts instead. A reset from the broker's address after MIN_IDLE
- * without data is marked as possibly coming from a middlebox.
+ * without data, or after the first request that follows such a pause, is marked as possibly coming from a middlebox.
  */
 #include "net/close.h"
 

@@ -618,7 +618,10 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
     }
 }
 
-/* Validates the sequence number as in RFC 5927, section 4.1. The range includes the SYN at offset -1. */
+/*
+ * Stores the error if its sequence number is in flight (RFC 5927, section 4.1). The range includes the SYN at offset
+ * -1.
+ */
 void kafka_tcp_track_icmp(struct kafka_tcp_flow *flow, uint32_t sequence, const struct kafka_icmp *error)
 {
     int64_t offset = kafka_tcp_offset(flow, sequence);

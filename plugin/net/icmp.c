@@ -5,7 +5,8 @@
 
 /*
  * The errors of RFC 792, RFC 1122 (section 3.2.2.1), RFC 1812 (section 5.2.7.1) and RFC 4443 (section 3). "Port
- * unreachable" counts as a rejection: a closed TCP port sends an RST, and Linux's filter sends this by default.
+ * unreachable" counts as a rejection: a closed TCP port sends an RST, whereas Linux's packet filter rejects with this
+ * error by default.
  */
 static const struct {
     bool is_v6;

@@ -89,10 +89,7 @@ void kafka_round_trip_stop(struct kafka_round_trip_timer *timer, struct kafka_ro
         return;
     }
     int64_t elapsed = kafka_time_between(&timer->start.time, &ack->time);
-    /*
-     * Count only ACKs with the timestamp option. Linux sends it by default; Windows, which may delay every ACK, does
-     * not.
-     */
+    /* Count only ACKs with timestamps. That excludes Windows, which omits them by default and may delay every ACK. */
     timer->empty_acks = ack->is_empty && ack->has_timestamp ? timer->empty_acks + 1 : 0;
     timer->latest = ack->is_empty || ack->has_timestamp ? elapsed : 0;
     bool is_immediate = is_immediate_ack(timer, ack, elapsed);

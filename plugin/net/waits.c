@@ -3,8 +3,8 @@
  * A side waits from its first data after the peer's until the peer's next data. The longest wait of at least LONG_WAIT
  * is stored. The peer counts as silent if one period without data, on any of its connections, covers most of the wait.
  * If it sent a packet without data at least LONG_WAIT from both ends of the silence, only its process was silent;
- * otherwise its host was. An endpoint counts as restarted if it closes or fails to accept a connection, and its next
- * data, after a silence of LONG_WAIT or more, is the first of a new connection.
+ * otherwise its host may have been unreachable. An endpoint counts as restarted if it closes or fails to accept a
+ * connection, and its next data, after a silence of LONG_WAIT or more, is the first of a new connection.
  */
 #include "net/waits.h"
 

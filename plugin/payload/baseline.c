@@ -1,4 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Samples the first SAMPLE_SIZE distinct keys or values of each topic. The topic is framed if at least half of them
+ * have a schema ID. Sampling stops early if the first CONVINCING_RUN all have one. In a framed topic, unframed text is
+ * a poison pill. So is unframed binary data, if sampling stopped early or a schema has decoded a record. An unknown
+ * schema ID is flagged only after a schema has decoded another record.
+ */
 #include "payload/baseline.h"
 
 #include "containers/hash.h"

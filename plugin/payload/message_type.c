@@ -1,4 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The framing selects the method: Glue has an index into the sorted types, and Apicurio may embed the type's name.
+ * Without framing, the rule's type or else the schema's first is used. For Confluent framing, the message indexes are
+ * tried first, then an embedded name, and then the encodings of known serializer bugs, until one decodes. A bug is
+ * assumed only if the payload then decodes without unknown fields.
+ */
 #include "payload/message_type.h"
 
 #include "payload/body.h"

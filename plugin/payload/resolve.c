@@ -1,4 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A matching payload rule sets the format. Without one, the payload is checked for a schema ID in its record headers or
+ * prefix, then for JSON, and then for text; anything else is binary. A prefix can occur by chance, so is_credible()
+ * checks it against the decoding result and the topic's baseline (baseline.h). If an ID has several definitions, the
+ * one that decodes with the fewest unknown fields is used. Finally, the baseline decides whether a missing or unknown
+ * ID is a problem.
+ */
 #include "payload/resolve.h"
 
 #include <string.h>

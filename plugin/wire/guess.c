@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Parses a response with every layout of every API, and keeps those that consume it exactly and have plausible values
+ * (plausible.h). Versions that parse alike form one candidate. Within an API, versions that know all of the response's
+ * tagged fields replace those that do not.
+ */
 #include "wire/guess.h"
 
 #include "wire/header.h"

@@ -3,9 +3,9 @@
  * cluster-mismatch: two clusters claim the same listener.
  *
  * A Metadata response claims for its cluster ID the listeners that it advertises and the one that it came from. A
- * mismatch is a claim that contradicts the previous one to the same client address, if that is_current(). A bootstrap
- * address that changes its cluster once is only a note. Two cluster IDs alone prove nothing, because a client such as
- * MirrorMaker uses several clusters on purpose.
+ * mismatch is a claim that contradicts the previous one to the same client address, if that one is still current
+ * (is_current()). A bootstrap address that changes its cluster once is only a note. Two cluster IDs alone prove
+ * nothing, because a client such as MirrorMaker uses several clusters on purpose.
  */
 #include "findings/network/listeners.h"
 #include "history/close.h"

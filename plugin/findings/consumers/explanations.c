@@ -38,11 +38,11 @@ static void explain_records(const struct kafka_finding_report *report, struct ka
 static void explain_members(const struct kafka_finding_report *report, struct kafka_finding *finding,
                             const struct kafka_group_row *group)
 {
-    uint32_t held = kafka_list_count(group->fullest->assignment);
+    uint32_t owned = kafka_list_count(group->fullest->assignment);
 
-    if (group->idle > 0 && group->idle == group->members - 1 && held > 1) {
+    if (group->idle > 0 && group->idle == group->members - 1 && owned > 1) {
         kafka_finding_observe(report, finding, "%s has %u partitions, and no other member in the capture has any",
-                              kafka_describe_client(report, group->fullest->client), held);
+                              kafka_describe_client(report, group->fullest->client), owned);
         finding->advice =
             finding->advice == KAFKA_ADVICE_LAG_GROWING ? KAFKA_ADVICE_LAG_GROWING_ASSIGNOR : finding->advice;
     } else if (kafka_has_silent_members(group)) {

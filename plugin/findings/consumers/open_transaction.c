@@ -2,9 +2,9 @@
 /*
  * Finds transactions that keep read_committed consumers waiting at one last stable offset (KIP-98). It merges the
  * consumers' waits (history->blocks) by offset, and takes each partition's longest one of at least MIN_DURATION. The
- * transaction log identifies the blocking transaction. That is exempt if it committed, blocked for less than its
- * timeout, and its producer may have kept writing. The finding is only a note, unless the transaction did not commit
- * and its producer disconnected, fell silent or exceeded the timeout.
+ * transaction log identifies the blocking transaction. It is exempt if it committed, blocked for less than its timeout,
+ * and its producer may have kept writing. The finding is only a note, unless the transaction did not commit and its
+ * producer disconnected, fell silent or exceeded the timeout.
  */
 #include "findings/detector.h"
 #include "history/close.h"

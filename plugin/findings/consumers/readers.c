@@ -385,7 +385,7 @@ static void on_fetch_request(const struct kafka_readers *state, const struct kaf
 {
     const struct kafka_fetch_parameters *fetch = &kafka_contents(request)->fetch;
 
-    /* Skip a full request, whose response lists all partitions, unless that was captured first and not analyzed. */
+    /* Skip a full request, because its response lists all partitions, unless the response was captured first. */
     if ((fetch->epoch <= 0 && !request->exchange->is_answered_early) ||
         !kafka_exchange_state(request)->fetch.is_consumer) {
         return;

@@ -45,11 +45,11 @@ struct facts {
         GONE,         /* the consumer has stopped */
         RUNNING,
     } status;
-    const struct kafka_client *holder; /* that should fetch the partition instead of the reader's client, or NULL */
-    bool is_retrying;                  /* it has not passed the offset that it returns to, and is not a tool */
-    bool is_working;                   /* its commits advance */
-    bool is_waiting;                   /* for the response to a Fetch request */
-    bool has_work;                     /* records are unread or uncommitted */
+    const struct kafka_client *owner; /* that should fetch the partition instead of the reader's client, or NULL */
+    bool is_retrying;                 /* it has not passed the offset that it returns to, and is not a tool */
+    bool is_working;                  /* its commits advance */
+    bool is_waiting;                  /* for the response to a Fetch request */
+    bool has_work;                    /* records are unread or uncommitted */
     bool is_job;
     bool may_have_released;    /* no group is seen, and it is a job or has dropped the partition from its session */
     bool is_replaced;          /* another consumer began to read the partition later */
@@ -186,7 +186,7 @@ static struct kafka_frame_time find_unfetched(const struct context *context)
     bool is_forgotten = reader->forgotten.frame != 0;
     struct kafka_frame_time since = context->group != NULL && is_forgotten ? reader->forgotten : find_unread(context);
 
-    /* Count from the last fetch even without new records, because a healthy member keeps fetching. */
+    /* Count from the last fetch, even without new records, because a healthy member keeps fetching. */
     if (since.frame == 0 && context->group != NULL &&
         (reader->client->last_fetch.frame < reader->connection->response_frame ||
          kafka_tcp_close_info(reader->connection).by_client)) {
@@ -262,7 +262,7 @@ static struct facts find_facts(const struct context *context)
     const struct kafka_group *group = context->group;
 
     if (reader->client == NULL) {
-        return (struct facts){COMMITS_ONLY, .holder = reader->committer, .ignored = find_ignored(context)};
+        return (struct facts){COMMITS_ONLY, .owner = reader->committer, .ignored = find_ignored(context)};
     }
     const struct kafka_member *owner =
         group != NULL ? kafka_group_progress(context->report->history->model, group, reader->partition).owner : NULL;
@@ -273,7 +273,7 @@ static struct facts find_facts(const struct context *context)
 
     return (struct facts){
         .status = find_status(context, owner),
-        .holder = owner != NULL ? owner->client : NULL,
+        .owner = owner != NULL ? owner->client : NULL,
         /* Exempt tools, which read the same records on a new connection each time. */
         .is_retrying = !reader->has_moved_on && !reader->is_shared &&
                        (!reader->has_reconnected || reader->committed.offset == reader->rewinds.offset),
@@ -324,7 +324,7 @@ static struct stall decide(const struct kafka_reader_state *reader, const struct
     for (const struct rule *rule = rules; rule < rules + G_N_ELEMENTS(rules); rule++) {
         if (rule->condition && rule->period.duration >= rule->minimum) {
             return (struct stall){reader, rule->symptom, rule->period, rule->offset,
-                                  .client = rule->symptom == IGNORED ? facts.holder : NULL};
+                                  .client = rule->symptom == IGNORED ? facts.owner : NULL};
         }
     }
     return (struct stall){.symptom = NONE};

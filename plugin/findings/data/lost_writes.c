@@ -3,9 +3,9 @@
  * acked-records-lost, from the producer's side: offsets that one leader acknowledged are assigned again, or that leader
  * must truncate them when it becomes a follower (KIP-595). Each partition keeps up to MAX_RUNS ranges of acknowledged
  * offsets. A loss is recorded if a client gets one of its offsets again for a different batch on another connection, or
- * if a Fetch response gives the old leader a diverging offset. All that the old leader acknowledged from that offset on
- * counts as lost. Recreated topics are exempt. The loss is withdrawn if the old connection continues the old log, which
- * indicates two clusters.
+ * if a Fetch response gives the old leader a diverging offset. Everything that the old leader acknowledged from that
+ * offset on counts as lost. Recreated topics are exempt. The loss is withdrawn if the old connection continues the old
+ * log, which indicates two clusters.
  */
 #include <string.h>
 

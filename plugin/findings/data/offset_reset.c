@@ -105,7 +105,10 @@ static void add_reset(const struct state *state, const struct input *fetch, stru
     kafka_evidence_add(&reset->evidence, &fetch->response.at);
 }
 
-/* Returns whether the fetch is from the consumer with this position, not another with its ID that was reading. */
+/*
+ * Returns whether the fetch is from the consumer with this position, and not from one with the same client ID that was
+ * already reading the partition.
+ */
 static bool is_same_consumer(const struct state *state, const struct kafka_key *reader, const struct position *position)
 {
     return kafka_lru_find(state->readers, reader) == NULL || reader->connection == position->rejected;

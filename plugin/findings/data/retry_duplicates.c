@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * retry-duplicates: a record that was sent again (retries.h) is in the log more than once. A duplicate is proven if
- * Produce or Fetch responses show the record at several offsets. If the record was never fetched, an attempt without an
- * offset that may have been stored is a suspected duplicate. Those count only up to the size of the gaps between the
+ * Produce or Fetch responses show the record at several offsets. If the record was never fetched, an attempt that got
+ * no offset but may have been stored is a suspected duplicate. Those count only up to the size of the gaps between the
  * partition's acknowledged offsets. Each client and partition gets at most one finding.
  */
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * key-split: one key is produced to several partitions, so its records are neither ordered nor compacted together. Each
- * key remembers its last two partitions and their producers. Its first change of partition is MOVED. A later one is
- * SCATTERED if a producer contradicts itself, and DISPUTED if two consistent producers disagree. A topic is reported
- * with the strongest kind that at least MIN_KEYS keys show. Only DISPUTED is a warning.
+ * key-split: one key is produced to several partitions, so its records are neither ordered nor compacted together. The
+ * last two partitions of each key are stored with their producers. A key's first change of partition is MOVED. A later
+ * one is SCATTERED if a producer contradicts itself, and DISPUTED if two consistent producers disagree. A topic is
+ * reported with the strongest kind that at least MIN_KEYS keys show. Only DISPUTED is a warning.
  */
 #include "findings/detector.h"
 #include "containers/hash.h"
@@ -12,7 +12,7 @@
 #define WINDOW      16384
 #define SAMPLE_SIZE 20000
 
-/* Fewer split keys are ignored, because they may be routed on purpose. */
+/* A topic with fewer split keys is ignored, because they may be routed on purpose. */
 #define MIN_KEYS 3
 
 /* How a key changed its partition. Later ones are stronger evidence. */

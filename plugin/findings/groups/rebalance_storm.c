@@ -2,9 +2,9 @@
 /*
  * Finds groups that rebalance more often than arrivals and orderly departures explain, and the member responsible.
  * Rebalances at most MAX_PAUSE apart form a series. A series is a storm if it has MIN_TRIGGERS rebalances and one
- * client repeats a trigger as often (MIN_JOBS for JOB). Crashes are counted across clients. It is also a storm if it
- * lasts for MIN_PERIOD and has MIN_UNEXPLAINED rebalances beyond ROUNDS for each arrival or departure. Each group's
- * storm with the most rebalances is reported.
+ * client repeats a trigger, such as a restart, as often. Restarts that disturb no other member need MIN_JOBS. Crashes
+ * are counted across clients. It is also a storm if it lasts for MIN_PERIOD and has MIN_UNEXPLAINED rebalances beyond
+ * ROUNDS for each arrival or departure. Each group's storm with the most rebalances is reported.
  */
 #include "findings/detector.h"
 #include "history/close.h"

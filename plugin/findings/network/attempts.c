@@ -25,7 +25,7 @@
 enum diagnosis {
     FILTERED,      /* an ICMP error shows that a filter rejects the attempts */
     BLOCKED,       /* the listener kept serving older connections */
-    CRASHED,       /* the listener had stopped without closing its TLS connections */
+    CRASHED,       /* the listener had stopped without a closing TLS alert */
     NO_CONTROLLER, /* the client is a broker, and reaches nothing else on that port */
     CUT_OFF,       /* the listener closes each connection, and is advertised or the host has no other that works */
     MAYBE_STALE,   /* nothing shows that the address is needed */

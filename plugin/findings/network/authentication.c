@@ -2,9 +2,9 @@
 /*
  * authentication-failing: brokers reject a client's SASL logins, or its TLS handshakes fail.
  *
- * SASL errors are counted by user and client address. They are reported from MIN_FAILURES on, or if no success follows.
- * TLS failures are counted by client address, port and type. One is enough if it is certainly an alert or a plaintext
- * client; the others need MIN_FAILURES. A handshake that the client ends without an alert is ignored.
+ * SASL errors are counted by user and client address. They are reported if there are at least MIN_FAILURES, or if no
+ * success follows. TLS failures are counted by client address, port and type. One is enough if it is certainly an alert
+ * or a plaintext client; the others need MIN_FAILURES. A handshake that the client ends without an alert is ignored.
  */
 #include "containers/hash.h"
 #include "findings/detector.h"

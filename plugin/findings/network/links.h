@@ -46,7 +46,10 @@ static inline struct kafka_frame_time kafka_link_end(const struct kafka_link *li
     return (struct kafka_frame_time){link->closed.frame, link->closed.time};
 }
 
-/* Returns whether the link starts with an RST, which proves no connection and cannot match a translated copy. */
+/*
+ * Returns whether the link starts with an RST. That does not prove that a connection existed, and cannot be matched to
+ * a translated copy.
+ */
 static inline bool kafka_link_is_stray(const struct kafka_link *link)
 {
     return link->tcp->first.frame == MAX(link->client->rst.frame, link->server->rst.frame);

@@ -4,9 +4,9 @@
  *
  * The failed attempts and stuck connections during one silence of a listener (listeners.h) form an outage. It needs
  * MIN_ATTEMPTS or a stuck connection, and must last KAFKA_MIN_SILENCE. If the listener never responded and is still
- * advertised, report_unreachable() evaluates it. Otherwise, it is broker-down if the broker was still a leader, was the
- * only one, or stopped abruptly. Refused connections alone prove no harm, because a controlled shutdown moves the
- * leadership first.
+ * advertised, the outage may be advertised-unreachable (report_unreachable()). Otherwise, it is broker-down if the
+ * broker was still a leader, was the only one, or stopped abruptly. Refused connections alone prove no harm, because a
+ * controlled shutdown moves the leadership first.
  */
 #include "findings/detector.h"
 #include "findings/network/links.h"

@@ -321,7 +321,7 @@ static void scan_delay(const struct scan *scan, const struct kafka_dns_query *qu
     uint32_t resolved = MAX(answered_frame(lookups->resolved[0]), answered_frame(lookups->resolved[1]));
     uint32_t connected = next_connection(scan, lookups, query->first->sent.frame);
     bool is_silent = query->retries > 0 && (query->answered.frame == 0 || query->has_failed_over);
-    /* If an A query succeeded, count an AAAA query only if it alone delayed the connection, even if it is empty. */
+    /* If an A query succeeded, count an AAAA answer (empty or not) only if it alone delayed the connection. */
     bool ends_lookup = query->is_ipv6 && lookups->resolved[0] != NULL
                            ? (query->result == KAFKA_DNS_ADDRESS || query->result == KAFKA_DNS_NODATA) &&
                                  !is_ipv4_slow && connected > query->answered.frame

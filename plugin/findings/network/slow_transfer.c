@@ -127,7 +127,10 @@ static struct kafka_finding *report_responses(struct kafka_finding_report *repor
     return finding;
 }
 
-/* Adds a sentence if the rate is about one TCP window per round trip. Scaling needs both SYNs' option (RFC 7323). */
+/*
+ * Adds a sentence if the rate is about one TCP window per round trip. Window scaling is on only if both SYNs have the
+ * option (RFC 7323).
+ */
 static void observe_window(const struct kafka_finding_report *report, struct kafka_finding *finding,
                            const struct transfers *transfers)
 {

@@ -2,8 +2,9 @@
 /*
  * transactions-aborting: none of a producer's transactions commits anymore.
  *
- * Counts the aborts of each transactional ID since its last commit, and ignores unknown outcomes. MIN_ABORTS over
- * MIN_DURATION are a note. They are a warning from MIN_HARMFUL_ABORTS on, or if the coordinator ended MIN_ABORTS.
+ * Counts the aborts of each transactional ID since its last commit, and ignores unknown outcomes. A note needs
+ * MIN_ABORTS aborts that span MIN_DURATION. It becomes a warning at MIN_HARMFUL_ABORTS, or if the coordinator itself
+ * aborted MIN_ABORTS of the transactions.
  */
 #include "findings/detector.h"
 

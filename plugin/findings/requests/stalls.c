@@ -2,11 +2,12 @@
 /*
  * request-stalled, broker-frozen and follower-stalled: responses are late, or do not come.
  *
- * A request is late only by the time that neither it nor the requests ahead of it allowed the broker to take. From
- * MIN_DELAY on, classify() assigns a cause, and the delays are grouped by cause and broker. A report adds the requests
- * that are still unanswered. A group is reported if one delay reaches KAFKA_MIN_STALL (HARMFUL_DELAY for a stopped
- * follower), or if shorter ones form a series. Also reported are requests that wait behind a long poll, and clients
- * that abandon MIN_TIMEOUTS requests. The group detectors evaluate the waits of JoinGroup and SyncGroup.
+ * A request's delay is its response time minus the transfer and the expected waits, such as long polls and throttling,
+ * including those of the requests ahead of it. If it reaches MIN_DELAY, classify() assigns a cause, and the delays are
+ * grouped by cause and broker. A report adds the requests that are still unanswered. A group is reported if one delay
+ * reaches KAFKA_MIN_STALL (HARMFUL_DELAY for a stopped follower), or if shorter ones form a series. Also reported are
+ * requests that wait behind a long poll, and clients that abandon MIN_TIMEOUTS requests. The detectors in groups/
+ * evaluate the waits of JoinGroup and SyncGroup.
  */
 #include "findings/detector.h"
 #include "findings/tally.h"

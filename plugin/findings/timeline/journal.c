@@ -126,7 +126,7 @@ static void track_leader(struct journal *journal, const struct kafka_event *serv
     }
 }
 
-/* Remembers a leave, and adds its entry at the next join. No rebalance follows when the only captured member leaves. */
+/* Remembers a leave, and adds its entry at the next join. No rebalance is seen when the only captured member leaves. */
 static void track_request(struct journal *journal, const struct kafka_event *event)
 {
     struct group *group = get_group(journal, event->group);

@@ -2,8 +2,9 @@
 /*
  * connection-leak, reconnect-storm and other-protocol: a host opens connections that do little or no work. classify()
  * examines each connection whose SYN was captured. A leaked one was used for at most MAX_USE, and has been open and
- * idle for MIN_IDLE. One in a storm closed within MAX_USE, after at least MIN_TURNS turns. A foreign one sent another
- * protocol, and the broker closed it without a reply. report_usage() applies the minimums below to each host's totals.
+ * idle for MIN_IDLE. A connection in a storm closed within MAX_USE, after at least MIN_TURNS turns. A foreign one sent
+ * another protocol, and the broker closed it without a reply. report_usage() applies the minimums below to each host's
+ * totals.
  */
 #include "findings/network/links.h"
 

@@ -3,8 +3,8 @@
  * Finds partitions that receive far more records than the rest of their topic. It counts each partition's produced
  * records and turns (times that the traffic switches to it), and samples its keys. The busiest partition needs
  * MIN_RECORDS, MIN_DURATION and MIN_RATIO times the records of the second. If one key has a majority, it also needs
- * MIN_TURNS_WITH_KEY, unless all sampled records have that key. Otherwise it needs MIN_TURNS, and the second partition
- * must be active for half as long. If no other partition has records, one must be known to be idle.
+ * MIN_TURNS_WITH_KEY, unless all sampled records have that key. Without such a key, it needs MIN_TURNS, and the second
+ * partition must be active for half as long. If no other partition has records, one must be known to be idle.
  */
 #include <string.h>
 

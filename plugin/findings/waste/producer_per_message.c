@@ -2,8 +2,8 @@
 /*
  * Finds hosts that open a connection for each record. A connection counts if it produced one record without an error,
  * and the client closed it within MAX_LIFETIME of its SYN. Connections are grouped by address and topic, because the
- * client ID may differ each time. A series is reported if it has MIN_CONNECTIONS, spans MIN_DURATION, and their mean
- * interval is at most MAX_MEAN_INTERVAL.
+ * client ID may differ each time. A series is reported if it has MIN_CONNECTIONS, spans MIN_DURATION, and has a mean
+ * interval of at most MAX_MEAN_INTERVAL.
  */
 #include "findings/detector.h"
 #include "net/close.h"

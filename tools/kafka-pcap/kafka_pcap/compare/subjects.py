@@ -173,7 +173,7 @@ def _client(rows: list[Row], duration: float) -> Values:
         **{name: _setting(used) for name, used in versions.items()},
         **_settings(rows, mechanism="SASL mechanism", user="user", rack="rack"),
         "instances": _setting([len(rows)]),
-        "requests/s": _rate(_total(rows, "requests"), duration, 10),  # Startups and rebalances cause bursts.
+        "requests/s": _rate(_total(rows, "requests"), duration, 10),  # Allow for startup and rebalance bursts.
     }
 
 
@@ -221,7 +221,7 @@ def _volumes(rows: list[Row], duration: float) -> Values:
     needed = max(MIN_TURNS, max(counts, default=0) / 4)
     waits = [row["turn_wait"] for row in rows if (row["turns"] or 0) >= needed]
     values: Values = {
-        "turns/s": Rate(sum(counts), duration, 10) if counts else None,  # Each new connection causes a burst.
+        "turns/s": Rate(sum(counts), duration, 10) if counts else None,  # Allow for a burst on each new connection.
         "median wait in a turn": Level(min(waits), 2, TIME_NOISE, "seconds") if waits and None not in waits else None,
     }
     for side in "sent", "received":

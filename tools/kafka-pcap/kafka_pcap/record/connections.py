@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Follows the captured connections, and embeds the keys of those that carry Kafka."""
+"""Follows the captured connections, and embeds the keys of those that carry Kafka.
+
+Keys are looked up by the client random or session ID of a handshake. If a TLS 1.2 connection has none, the keys of
+recent sessions are tried, because it may resume one. tshark tests each candidate on the connection's first packets
+(trial.py). Keys that decrypt Kafka are embedded. A failed handshake gets its keys without CLIENT_DATA_SECRETS.
+"""
 
 import math
 import re
