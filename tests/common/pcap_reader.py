@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-ETHERNET = 1
+ETHERNET, LINUX_SLL2 = 1, 276
 SYN, ACK = 2, 16
 
 
@@ -43,6 +43,15 @@ def frames(path: Path) -> Iterator[Frame]:
         yield from _pcap_frames(raw)
 
 
+def _ethernet_frame(link_type: int, number: int, time_ns: int, wire_length: int, data: bytes) -> Frame:
+    """Returns a frame with an Ethernet header, which replaces the 20-byte header of `tcpdump -i any`."""
+    if link_type == LINUX_SLL2:
+        return Frame(number, time_ns, wire_length - 6, bytes(12) + data[:2] + data[20:])
+    if link_type != ETHERNET:
+        raise ValueError(f"link type {link_type} is not supported")
+    return Frame(number, time_ns, wire_length, data)
+
+
 def _pcap_frames(raw: bytes) -> Iterator[Frame]:
     kinds = {
         b"\xd4\xc3\xb2\xa1": ("<", 1000),
@@ -51,35 +60,33 @@ def _pcap_frames(raw: bytes) -> Iterator[Frame]:
         b"\xa1\xb2\x3c\x4d": (">", 1),
     }
     order, unit = kinds[raw[:4]]
-    if struct.unpack_from(order + "I", raw, 20)[0] != ETHERNET:
-        raise ValueError("only Ethernet frames are supported")
+    (link_type,) = struct.unpack_from(order + "I", raw, 20)
     offset, number = 24, 0
     while offset < len(raw):
         seconds, fraction, captured, wire = struct.unpack_from(order + "IIII", raw, offset)
         number += 1
-        yield Frame(number, seconds * 10**9 + fraction * unit, wire, raw[offset + 16 : offset + 16 + captured])
+        data = raw[offset + 16 : offset + 16 + captured]
+        yield _ethernet_frame(link_type, number, seconds * 10**9 + fraction * unit, wire, data)
         offset += 16 + captured
 
 
 def _pcapng_frames(raw: bytes) -> Iterator[Frame]:
     order, number = "<", 0
-    resolutions: list[int] = []  # nanoseconds per tick, indexed by interface
+    interfaces: list[tuple[int, int]] = []  # link type and nanoseconds per tick
     offset = 0
     while offset < len(raw):
         if raw[offset : offset + 4] == b"\x0a\x0d\x0d\x0a":
             order = "<" if raw[offset + 8 : offset + 12] == b"\x4d\x3c\x2b\x1a" else ">"
-            resolutions = []
+            interfaces = []
         kind, size = struct.unpack_from(order + "II", raw, offset)
         body = raw[offset + 8 : offset + size - 4]
         if kind == 1:
-            if struct.unpack_from(order + "H", body, 0)[0] != ETHERNET:
-                raise ValueError("only Ethernet frames are supported")
-            resolutions.append(_tick_ns(body[8:], order))
+            interfaces.append((struct.unpack_from(order + "H", body, 0)[0], _tick_ns(body[8:], order)))
         elif kind == 6:
             interface, high, low, captured, wire = struct.unpack_from(order + "IIIII", body, 0)
             number += 1
-            time = (high << 32 | low) * resolutions[interface]
-            yield Frame(number, time, wire, body[20 : 20 + captured])
+            link_type, tick = interfaces[interface]
+            yield _ethernet_frame(link_type, number, (high << 32 | low) * tick, wire, body[20 : 20 + captured])
         offset += size
 
 

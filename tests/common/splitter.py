@@ -200,7 +200,6 @@ def _limit(direction: str) -> int:
 def _split(connection: Connection, side: Flow, direction: str, known_ids: set[int]) -> list[Pdu]:
     pdus: list[Pdu] = []
     pos: int | None = 0 if side.from_start else None  # next PDU boundary, if known
-    latest = Chunk(0, 0, 0, 0, b"")
     for pieces in side.runs():
         run = _Run(pieces)
         if pos is not None and pos < run.start:
@@ -217,9 +216,8 @@ def _split(connection: Connection, side: Flow, direction: str, known_ids: set[in
             end = pos + 4 + length
             bad = not 0 <= length <= _limit(direction)
             pdu_chunks = run.overlapping(pos, run.end if bad else end)
-            latest = max([latest, *pdu_chunks], key=lambda chunk: chunk.frame)
-            # TCP delivers in order, so a late segment also delays all data after it.
-            late = max((p for p in run.pieces if p.start < (pos + 4 if bad else end)), key=lambda chunk: chunk.frame)
+            # A PDU is complete with the last of its own segments, even if an earlier PDU is not.
+            late = max(run.overlapping(pos, pos + 4) if bad else pdu_chunks, key=lambda chunk: chunk.frame)
             pdu = Pdu(
                 stream=connection.stream,
                 direction=direction,

@@ -37,11 +37,15 @@ TEXT_COLUMNS = {"message", "reason", "value"}  # These may be overwritten.
 WITH_FINDINGS = {"findings", "measurements", "summary", "timeline"}
 # The tables that differ in other ways.
 EXCEPTIONS = {
-    "drills/healthy-capture-gaps": {"latency"},  # After a loss, a response begins in another segment.
+    # After a loss, a response begins in another segment. The totals lack the response in OVERWRITTEN_FRAMES.
+    "drills/healthy-capture-gaps": {"latency", "consumers", "measurements", "summary", "topics"},
     "drills/http-at-broker-port": WITH_FINDINGS,  # HTTP has become text.
+    "hard-midstream-large": {"connections"},  # One client ID is only in an incomplete request.
     "incidents/throttled": {"latency"},  # The capture starts within a response.
     "raw-4.4-apiversions-v99": {"measurements", "summary"},  # The bytes after an invalid length have become text.
 }
+# A message after a gap is overwritten if nothing confirms its start.
+OVERWRITTEN_FRAMES = {"drills/healthy-capture-gaps": 301}
 SAMPLES = {sample.name: sample for sample in captures()}
 RECORDED = [path for folder in ("drills", "incidents", "staged") for path in sorted(CASES.glob(f"{folder}/*.pcap*"))]
 NAMES = [*SAMPLES, *(f"{path.parent.name}/{path.name.partition('.')[0]}" for path in RECORDED)]
@@ -85,6 +89,8 @@ def test_tables(tshark: Tshark, name: str) -> None:
     output, messages = redact(path, *arguments)
     original = read_tables(tshark, path, options)
     redacted = read_tables(tshark, output, [*options, "-o", "tls.keylog_file:"])
+    if frame := OVERWRITTEN_FRAMES.get(name):
+        original = {table: [row for row in rows if row.get("frame") != frame] for table, rows in original.items()}
     exceptions = EXCEPTIONS.get(name, set())
     if any(row["kind"] == "poison-pill" for row in original["findings"]):
         exceptions = WITH_FINDINGS

@@ -30,6 +30,8 @@ QUICK = {
     "staged/healthy-seeks",
 }
 QUICK_SWAPPED = {"drills/sasl-missing", "drills/tls-at-plaintext-listener", "drills/tls-client-certificate-expired"}
+# DNS failures count once Metadata has named the broker. This delay moves 2 of the 20 before that response.
+LATE_COUNTS = {("names/unresolved-kcat-producer", 1000): [("name-resolution", "error", 18)]}
 
 
 def findings(path: Path) -> list[dict]:
@@ -49,7 +51,7 @@ def test_recorded_with_one_direction_late(name: str, scratch: Path) -> None:
     cuts, original, path = Cuts(case(name)), findings(case(name)), scratch / "late.pcap"
     for microseconds in 50, 1000:
         late = findings(cuts.write_late("responses", microseconds, path))
-        assert (counts(late), kinds(late)) == (counts(original), kinds(original))
+        assert (counts(late), kinds(late)) == (LATE_COUNTS.get((name, microseconds), counts(original)), kinds(original))
     assert kinds(findings(cuts.write_late("requests", 1000, path))) <= kinds(original)
 
 

@@ -14,9 +14,9 @@ def is_masked(item: Item) -> bool:
 
 
 class View:
-    def __init__(self, capture: SampleCapture, tshark: Tshark, extra: tuple[str, ...] = ()) -> None:
+    def __init__(self, capture: SampleCapture, tshark: Tshark) -> None:
         self.capture, self.tshark = capture, tshark
-        self.options = [*capture.options, *extra]
+        self.options = list(capture.options)
 
     @cached_property
     def expected(self) -> list[Pdu]:

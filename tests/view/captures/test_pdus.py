@@ -2,7 +2,7 @@
 """Every PDU found by the reference splitter is dissected in its last frame, with the right header and pairing."""
 
 from tests.common.apis import APIS, request_header_version, response_header_version
-from tests.common.splitter import REQUEST
+from tests.common.splitter import REQUEST, Pdu
 from tests.view.captures.matching import expected_by_frame, header, match_pdus, shown_header
 from tests.view.captures.sample import View
 
@@ -68,6 +68,15 @@ def test_client_ids(view: View) -> None:
     assert failures == []
 
 
+def early_response_frame(view: View, request: Pdu) -> int | None:
+    """Returns the frame of a response that was captured before this request, and is therefore not paired with it."""
+    if request.direction != REQUEST:
+        return None
+    unpaired = (pdu for pdu in view.expected if pdu.direction != REQUEST and pdu.pair is None)
+    key = request.stream, request.correlation_id
+    return next((pdu.frame for pdu in unpaired if (pdu.stream, pdu.correlation_id) == key), None)
+
+
 def test_request_response_links(view: View) -> None:
     """A single pass links responses to requests; two passes link both ways."""
     failures = []
@@ -77,7 +86,7 @@ def test_request_response_links(view: View) -> None:
                 continue
             other = pdu.pair if pdu.pair is not None and pdu.pair.complete else None
             link = "kafka.response_frame" if pdu.direction == REQUEST else "kafka.request_frame"
-            want = other.frame if other else None
+            want = other.frame if other else early_response_frame(view, pdu)
             if pdu.direction == REQUEST and passes == 1:
                 want = None
             if shown.number(link) != want and not (other is None and pdu.pair is not None):
@@ -101,7 +110,7 @@ def test_no_response(view: View) -> None:
     for pdu, shown in match_pdus(view, view.shown_two_pass):
         if pdu.kind != "message" or pdu.direction != REQUEST:
             continue
-        want = pdu.pair is None and pdu.expects_response
+        want = pdu.pair is None and pdu.expects_response and early_response_frame(view, pdu) is None
         got = any(shown.item.first(name) for name in ("kafka.no_response", "kafka.no_response_yet"))
         if want != got and (pdu.pair is None or pdu.pair.complete):
             failures.append((shown.frame, header(pdu), want, got))
