@@ -567,6 +567,12 @@ static void stop_round_trip(struct kafka_tcp_flow *flow, const struct kafka_tcp_
     }
 }
 
+/* Returns whether a SYN is a retransmission, rather than the first one or a duplicate from another interface. */
+static bool is_syn_retry(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *syn)
+{
+    return flow->syn_count > 0 && kafka_time_between(&flow->last.time, &syn->at.time) >= MIN_LOSS_TIME;
+}
+
 static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     bool is_syn = (segment->flags & KAFKA_TCP_SYN) != 0;
@@ -576,8 +582,7 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         set_once(&flow->syn, segment);
         flow->has_window_scale = kafka_tcp_find_option(segment, KAFKA_TCP_WINDOW_SCALE, 1) != NULL;
         flow->lacks_window_scale = !flow->has_window_scale && !segment->has_truncated_options;
-        flow->syn_count +=
-            flow->syn_count == 0 || kafka_time_between(&flow->last.time, &segment->at.time) >= MIN_LOSS_TIME;
+        flow->syn_count += flow->syn_count == 0 || is_syn_retry(flow, segment);
         flow->tcp->client = (segment->flags & KAFKA_TCP_ACK) != 0 ? kafka_tcp_peer(flow) : flow;
     }
     /* Without a handshake, exclude the bytes acknowledged so far, because they may predate the capture. */
@@ -845,7 +850,7 @@ static void track_interruption(const struct kafka_tcp_flow *flow, const struct k
     flow->source->is_interrupted |=
         (segment->flags & (KAFKA_TCP_FIN | KAFKA_TCP_RST)) != 0 && peer->fin.frame == 0 && peer->tls.alert.frame == 0;
     peer->source->is_interrupted |=
-        flow->syn_count > 0 && (segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_ACK)) == KAFKA_TCP_SYN;
+        (segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_ACK)) == KAFKA_TCP_SYN && is_syn_retry(flow, segment);
 }
 
 struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)

@@ -200,6 +200,18 @@ def test_a_restart_ends_what_is_known_about_an_address(scratch: Path, closer: st
     assert by_stream(traffic.write(scratch / "a.pcap")) == {0: None, 1: "1", 2: later}
 
 
+@pytest.mark.parametrize(("microseconds", "later"), [(10, "1"), (10**6, None)], ids=["duplicate", "retransmission"])
+def test_only_a_retransmitted_syn_suggests_a_restart(scratch: Path, microseconds: int, later: str | None) -> None:
+    traffic = named()
+    write(traffic.client())
+    traffic.wait(10000)
+    syn = len(traffic.frames)
+    traffic.client().heartbeat()
+    time_ns, data = traffic.frames[syn]
+    traffic.frames.insert(syn, (time_ns - 1000 * microseconds, data))
+    assert by_stream(traffic.write(scratch / "a.pcap")) == {0: None, 1: "1", 2: later}
+
+
 @pytest.mark.parametrize("is_unique", [True, False])
 def test_advertised_port(scratch: Path, is_unique: bool) -> None:
     traffic = RoutedTraffic()

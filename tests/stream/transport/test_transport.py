@@ -19,12 +19,16 @@ from tests.stream.transport.replay import Message, Messages, Replay, Traffic, re
 from tests.stream.transport.scenarios import REFERENCES, SCENARIOS
 
 CAPTURES = ["java-4.4-produce-fetch-none", "broker-0.10.2-sasl-v0-librdkafka"]
+# The scenarios in which broker IDs are not compared. A proxy's address identifies no broker.
+WITHOUT_BROKER_IDS = "SOCKS|HTTP CONNECT"
 if os.environ.get("KAFKA_TRANSPORT") == "more":
     CAPTURES += [
         "broker-0.8.2-oldproducer-gzip",
         "java-4.4-consumer-kip848",
         "java-4.4-sasl-scram512",
     ]
+    # In these captures, the evidence needs a TCP handshake, or several connections from one client address.
+    WITHOUT_BROKER_IDS += r"|TLS 1\.\d, (SOCKS|HTTP CONNECT)|no SYN$|(client|both) on \w+ port$"
 # The consumer in this capture closes a connection during a response.
 HAS_INCOMPLETE = "broker-0.8.2-oldproducer-gzip" in CAPTURES
 
@@ -64,8 +68,8 @@ def failures(tshark: Tshark, names: tuple[str, ...]) -> dict[str, str]:
     for passes, args in (("one pass", ()), ("two passes", ("-2", "-o", "kafka.detect_findings:off"))):
         read = replay.read(tshark, args)
         for name, scenario in scenarios.items():
-            # The evidence depends on the other connections. A proxy's address identifies no broker.
-            labels = "Broker Identified By|Cluster" + "|Broker" * name.startswith(("SOCKS", "HTTP CONNECT"))
+            # The evidence depends on the other connections.
+            labels = "Broker Identified By|Cluster" + "|Broker" * bool(re.match(WITHOUT_BROKER_IDS, name))
             shown = {each: without_items(read[each], labels) for each in (name, *REFERENCES)}
             if scenario.limitation:
                 differences = compare_subset([shown[original] for original in REFERENCES], shown[name])
