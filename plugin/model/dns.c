@@ -117,14 +117,19 @@ static struct kafka_dns_query *add_query(struct kafka_dns *dns, struct key key,
         .sent = datagram->at,
         .last_sent = datagram->at,
         .listed_since = kafka_hostname_listed_since(key.name),
-        .first = continues ? previous->first : query,
-        .steps = continues ? previous->steps + 1 : 1,
-        .has_retries = continues && previous->has_retries,
+        .first = query,
+        .steps = 1,
         .id = question->id,
         .is_ipv6 = question->is_ipv6,
         .is_exact = strcmp(question->name, key.name->text) == 0,
         .is_for_leader = key.name->led_frame > key.name->left.frame,
     };
+    /* Continue the search. With conditional expressions instead, Debian 13's GCC reads through a NULL `previous`. */
+    if (continues) {
+        query->first = previous->first;
+        query->steps = previous->steps + 1;
+        query->has_retries = previous->has_retries;
+    }
     if (previous != NULL && previous->answered.frame == 0 && is_recent(&previous->sent, &datagram->at, MAX_PAUSE)) {
         previous->successor = query;
         query->is_successor = true;
