@@ -2,7 +2,7 @@
 /*
  * aborted-records-delivered: a consumer received the records of a transaction, and then its abort marker (KIP-98). The
  * records of each open transaction are counted by client, partition and producer ID, except those that the client is
- * told to discard. An abort marker adds them to the total for the client and topic. The finding is an error with
+ * instructed to discard. An abort marker adds them to the total for the client and topic. The finding is an error with
  * read_committed, and otherwise a note.
  */
 #include "findings/detector.h"
