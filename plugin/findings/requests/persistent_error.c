@@ -89,11 +89,11 @@ struct state {
     struct kafka_lru *runs;
     struct kafka_lru *failures;
     struct kafka_lru *activities;
-    struct kafka_lru *quoted;  /* set of the errors whose message has been copied */
-    struct kafka_lru *defects; /* exchange and partition → struct kafka_record_defects, if there are any */
+    struct kafka_lru *quoted;        /* set of the errors whose message has been copied */
+    struct kafka_lru *defects;       /* exchange and partition → struct kafka_record_defects, if there are any */
+    struct kafka_lru *cluster_sizes; /* cluster ID → uint32_t: the brokers in its latest Metadata response */
     bool has_errors;
     uint32_t broker_count; /* in the latest Metadata response */
-    const char *cluster;   /* that sent that response, or NULL */
 };
 
 /* Returns whether a producer or consumer needs this API to do its work. */
@@ -256,7 +256,16 @@ static void *create(struct kafka_history *history)
     state->quoted = kafka_lru_new_window(history, 0, KAFKA_LRU_LIMIT);
     state->activities = kafka_lru_new_window(history, sizeof(struct activity), KAFKA_LRU_LIMIT);
     state->defects = kafka_lru_new_window(history, sizeof(struct kafka_record_defects), KAFKA_LRU_LIMIT);
+    state->cluster_sizes = kafka_lru_new_window(history, sizeof(uint32_t), KAFKA_LRU_LIMIT);
     return state;
+}
+
+/* Returns the stored number of brokers in the cluster that sent a response. It is 0 until Metadata sets it. */
+static uint32_t *get_cluster_size(const struct state *state, const struct kafka_decoded *response)
+{
+    const char *cluster = kafka_peer_cluster(response->history->model, &response->connection->broker);
+
+    return kafka_lru_get(state->cluster_sizes, &(struct kafka_key){.name = cluster});
 }
 
 /* Keeps the first defect of each sort until the response arrives. */
@@ -347,12 +356,11 @@ static void on_error(void *context, const struct kafka_decoded *message, const s
     bool is_quoted = !may_echo_secret && error->message.length > 0 && kafka_lru_add(state->quoted, &origin);
     const struct kafka_record_defects *defects =
         kafka_lru_find(state->defects, &(struct kafka_key){.partition = partition, .object = message->exchange});
-    bool is_size_known =
-        !kafka_has_several_clusters(model) || kafka_peer_cluster(model, &message->connection->broker) == state->cluster;
+    uint32_t broker_count = kafka_has_several_clusters(model) ? *get_cluster_size(state, message) : state->broker_count;
     const struct input input = {
         .response = kafka_occurrence_in(message, partition),
         .threshold = threshold,
-        .explanation = kafka_explain_error(message, error, partition, defects, is_size_known ? state->broker_count : 0),
+        .explanation = kafka_explain_error(message, error, partition, defects, broker_count),
         .owner = owner,
         .quote = is_quoted ? kafka_model_intern(model, error->message) : NULL,
         .code = error->code,
@@ -394,7 +402,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
     const struct kafka_contents *contents = kafka_contents(message);
     if (api_key == KAFKA_API_METADATA && contents->result == KAFKA_WALK_COMPLETE) {
         state->broker_count = kafka_list_count(contents->brokers);
-        state->cluster = kafka_peer_cluster(message->history->model, &message->connection->broker);
+        *get_cluster_size(state, message) = state->broker_count;
         if (state->has_errors) {
             track_recovered_topics(state, message);
         }

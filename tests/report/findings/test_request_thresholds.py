@@ -448,6 +448,7 @@ def test_a_stale_leader(t: Traffic, leader=2):
 @expect(
     "persistent-error",
     found().having("has 2 running brokers"),
+    found(has_other_cluster=True).having("has 2 running brokers"),
     found(brokers=(1, 2, 3)).having("too few in-sync replicas"),
     found(brokers=(1, 2, 3), has_other_cluster=True).having("too few in-sync replicas"),
 )
