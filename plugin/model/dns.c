@@ -124,7 +124,7 @@ static struct kafka_dns_query *add_query(struct kafka_dns *dns, struct key key,
         .is_exact = strcmp(question->name, key.name->text) == 0,
         .is_for_leader = key.name->led_frame > key.name->left.frame,
     };
-    /* Continue the search. With conditional expressions instead, Debian 13's GCC reads through a NULL `previous`. */
+    /* Continue the search. GCC 14.2 miscompiles this as a conditional expression (docs/porting.md). */
     if (continues) {
         query->first = previous->first;
         query->steps = previous->steps + 1;

@@ -216,7 +216,7 @@ def _split(connection: Connection, side: Flow, direction: str, known_ids: set[in
             end = pos + 4 + length
             bad = not 0 <= length <= _limit(direction)
             pdu_chunks = run.overlapping(pos, run.end if bad else end)
-            # A PDU is complete with the last of its own segments, even if an earlier PDU is not.
+            # A PDU is complete when its last segment arrives, even if an earlier PDU is not.
             late = max(run.overlapping(pos, pos + 4) if bad else pdu_chunks, key=lambda chunk: chunk.frame)
             pdu = Pdu(
                 stream=connection.stream,

@@ -122,7 +122,7 @@ def test_one_pass_and_two_passes_agree(view: View) -> None:
                 (len(one), len(two)),
             )
             failures.append((frame, first))
-    # The request in frame 223 was captured late. Only the second pass knows it for its response and the next request.
+    # The request in frame 223 was captured late. Only the second pass accounts for it in frames 221 and 222.
     assert [frame for frame, _ in failures] == ([221, 222] if view.capture.name == "hard-reorder" else []), failures
 
 
