@@ -132,6 +132,10 @@ function(kafka_add_pytest name python labels)
         COMMAND "${python}" -m pytest -q -p no:cacheprovider ${ARGN}
         WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
     set_tests_properties(${name} PROPERTIES ENVIRONMENT "${KAFKA_TEST_ENVIRONMENT}" LABELS "${labels}" TIMEOUT 3600)
+    if(KAFKA_SANITIZE)
+        # With the sweeps, the findings suite takes about an hour under the sanitizers.
+        set_tests_properties(${name} PROPERTIES TIMEOUT 10800)
+    endif()
 endfunction()
 
 # The smoke suite of ./test.sh --quick: fast tests of each layer. They are also part of their own suites, so they run

@@ -20,6 +20,9 @@ with open(sys.argv[1], "w") as file:
     print(os.waitstatus_to_exitcode(status), usage.ru_utime + usage.ru_stime, usage.ru_maxrss, file=file)
 """
 
+# AddressSanitizer retains freed memory and copies on every realloc(), so tight bounds on memory hold only without it.
+USES_ASAN = "ASAN_OPTIONS" in os.environ.get("KAFKA_TSHARK_ENV", "")
+
 
 class ResourceUsage(NamedTuple):
     seconds: float  # user plus system CPU time

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Memory must follow the bytes captured, and not the product of many small messages and a large state."""
 
-import os
 from collections.abc import Callable
 from pathlib import Path
 
@@ -10,7 +9,7 @@ import pytest
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.marks import PASSES
 from tests.common.messages import compact, int16, int32
-from tests.common.resource_usage import measure_tshark
+from tests.common.resource_usage import USES_ASAN, measure_tshark
 from tests.common.tables import pick, table
 from tests.common.traffic import Client, Topic, Traffic, structs
 from tests.common.tshark import Tshark
@@ -88,8 +87,7 @@ def test_memory_is_no_product(tshark: Tshark, scratch: Path, send: Sender, spec:
         return measure_tshark(tshark, traffic.write(scratch / "made.pcap"), "-q", "-z", f"kafka,{spec}").memory
 
     hostile = peak(True)
-    # AddressSanitizer retains freed memory.
-    if "ASAN_OPTIONS" not in os.environ.get("KAFKA_TSHARK_ENV", ""):
+    if not USES_ASAN:
         assert hostile - peak(False) < 14 << 20
 
 

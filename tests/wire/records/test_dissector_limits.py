@@ -22,7 +22,7 @@ from tests.common.records import (
     legacy_wrapper,
     sample_records,
 )
-from tests.common.resource_usage import cpu_limit, measure_tshark
+from tests.common.resource_usage import USES_ASAN, cpu_limit, measure_tshark
 from tests.common.tshark import Tshark, scratch_dir
 from tests.common.work_counters import count_work
 
@@ -156,7 +156,8 @@ def test_bombs_are_reported_with_bounded_memory(tshark: Tshark, bombs: Path) -> 
     notes = {number: message.names for number, message in read(tshark, bombs).items()}
     assert notes == {key: {DECOMPRESSION_LIMIT} for key in range(1, 8)}
     baseline = measure_tshark(tshark, bombs, "-V", "-O", "kafka", "-o", "kafka.max_decompressed_batch:1000").memory
-    assert measure_tshark(tshark, bombs, "-V", "-O", "kafka").memory - baseline < 1.25 * BATCH_LIMIT
+    peak = measure_tshark(tshark, bombs, "-V", "-O", "kafka").memory
+    assert USES_ASAN or peak - baseline < 1.25 * BATCH_LIMIT
 
 
 def test_bombs_within_the_batch_limit(tshark: Tshark) -> None:
@@ -167,8 +168,9 @@ def test_bombs_within_the_batch_limit(tshark: Tshark) -> None:
     path = write(frames)
     options = ["-V", "-O", "kafka", "-o", "kafka.max_decompressed_packet:130000000"]
     baseline = measure_tshark(tshark, path, *options, "-o", "kafka.max_decompressed_batch:1000").memory
+    peak = measure_tshark(tshark, path, *options).memory
     # Wireshark copies the value of a visible field, so the decompressed bytes exist twice.
-    assert measure_tshark(tshark, path, *options).memory - baseline < 2 * 130_000_000 + 1.25 * BATCH_LIMIT
+    assert USES_ASAN or peak - baseline < 2 * 130_000_000 + 1.25 * BATCH_LIMIT
 
 
 HOSTILE = {
