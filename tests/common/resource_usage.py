@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Measures the CPU time and memory usage of a command."""
 
+import dataclasses
 import functools
 import os
 import subprocess
@@ -20,7 +21,6 @@ with open(sys.argv[1], "w") as file:
     print(os.waitstatus_to_exitcode(status), usage.ru_utime + usage.ru_stime, usage.ru_maxrss, file=file)
 """
 
-# AddressSanitizer retains freed memory and copies on every realloc(), so tight bounds on memory hold only without it.
 USES_ASAN = "ASAN_OPTIONS" in os.environ.get("KAFKA_TSHARK_ENV", "")
 
 
@@ -49,6 +49,13 @@ def cpu_limit(tshark: Tshark) -> float:
     """
     startup = measure_command(tshark.command(["-G", "plugins"])).seconds
     return max(5 * float(os.environ.get("KAFKA_TIME_FACTOR", "1")), 25 * startup)
+
+
+def without_quarantine(tshark: Tshark) -> Tshark:
+    """Returns a tshark for measuring memory. By default, AddressSanitizer retains 256 MB of freed memory."""
+    if not USES_ASAN:
+        return tshark
+    return dataclasses.replace(tshark, extra_env=(*tshark.extra_env, ("ASAN_OPTIONS", "quarantine_size_mb=0")))
 
 
 def measure_tshark(tshark: Tshark, capture: Path, *options: str) -> ResourceUsage:

@@ -25,6 +25,7 @@ from tests.common.messages import (
 )
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import GZIP, Record, compressed_batch, sample_batch
+from tests.common.resource_usage import without_quarantine
 from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.tshark import Tshark
 
@@ -62,8 +63,7 @@ def test_client_id_shared_by_many_groups(scratch: Path, count: int, is_listed: b
 
 
 def test_carried_assignment_is_stored_once(tshark: Tshark, scratch: Path) -> None:
-    if "ASAN_OPTIONS" in " ".join(tshark.command([])):
-        pytest.skip("AddressSanitizer retains freed memory")
+    tshark = without_quarantine(tshark)
 
     def peak_kib(epochs: int) -> int:
         connection = Connection(Capture()).open()

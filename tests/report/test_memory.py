@@ -87,6 +87,7 @@ def test_memory_is_no_product(tshark: Tshark, scratch: Path, send: Sender, spec:
         return measure_tshark(tshark, traffic.write(scratch / "made.pcap"), "-q", "-z", f"kafka,{spec}").memory
 
     hostile = peak(True)
+    # AddressSanitizer retains freed memory.
     if not USES_ASAN:
         assert hostile - peak(False) < 14 << 20
 

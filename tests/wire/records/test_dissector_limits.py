@@ -22,7 +22,7 @@ from tests.common.records import (
     legacy_wrapper,
     sample_records,
 )
-from tests.common.resource_usage import USES_ASAN, cpu_limit, measure_tshark
+from tests.common.resource_usage import USES_ASAN, cpu_limit, measure_tshark, without_quarantine
 from tests.common.tshark import Tshark, scratch_dir
 from tests.common.work_counters import count_work
 
@@ -155,9 +155,12 @@ def bombs() -> Path:
 def test_bombs_are_reported_with_bounded_memory(tshark: Tshark, bombs: Path) -> None:
     notes = {number: message.names for number, message in read(tshark, bombs).items()}
     assert notes == {key: {DECOMPRESSION_LIMIT} for key in range(1, 8)}
+    tshark = without_quarantine(tshark)
     baseline = measure_tshark(tshark, bombs, "-V", "-O", "kafka", "-o", "kafka.max_decompressed_batch:1000").memory
     peak = measure_tshark(tshark, bombs, "-V", "-O", "kafka").memory
-    assert USES_ASAN or peak - baseline < 1.25 * BATCH_LIMIT
+    # AddressSanitizer's realloc() always copies, so a growing buffer briefly exists twice.
+    buffers = 2 if USES_ASAN else 1
+    assert peak - baseline < (buffers + 0.25) * BATCH_LIMIT
 
 
 def test_bombs_within_the_batch_limit(tshark: Tshark) -> None:
@@ -167,10 +170,11 @@ def test_bombs_within_the_batch_limit(tshark: Tshark) -> None:
     frames.fetch(12, bytes(compressed_batch([Record()], 4, data)) * 20)
     path = write(frames)
     options = ["-V", "-O", "kafka", "-o", "kafka.max_decompressed_packet:130000000"]
+    tshark = without_quarantine(tshark)
     baseline = measure_tshark(tshark, path, *options, "-o", "kafka.max_decompressed_batch:1000").memory
     peak = measure_tshark(tshark, path, *options).memory
     # Wireshark copies the value of a visible field, so the decompressed bytes exist twice.
-    assert USES_ASAN or peak - baseline < 2 * 130_000_000 + 1.25 * BATCH_LIMIT
+    assert peak - baseline < 2 * 130_000_000 + 1.25 * BATCH_LIMIT
 
 
 HOSTILE = {
