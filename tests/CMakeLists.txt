@@ -16,7 +16,8 @@ if(NOT KAFKA_FUZZ)
         target_include_directories(${name} PRIVATE unit)
         target_link_libraries(${name} PRIVATE kafka_history kafka_wire kafka_compiler PkgConfig::CMOCKA)
         add_test(NAME ${name} COMMAND ${name})
-        set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 120)
+        set_tests_properties(
+            ${name} PROPERTIES LABELS unit TIMEOUT 120 ENVIRONMENT ASAN_OPTIONS=detect_stack_use_after_return=1)
     endforeach()
 endif()
 
@@ -118,7 +119,8 @@ if(KAFKA_SANITIZE)
     file(MAKE_DIRECTORY "${KAFKA_NO_EXTCAP}")
     string(
         CONCAT KAFKA_TSHARK_ENV
-        "LD_PRELOAD=${KAFKA_ASAN_RUNTIME} ASAN_OPTIONS=detect_leaks=1 UBSAN_OPTIONS=print_stacktrace=1 "
+        "LD_PRELOAD=${KAFKA_ASAN_RUNTIME} ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1 "
+        "UBSAN_OPTIONS=print_stacktrace=1 "
         "LSAN_OPTIONS=\"suppressions='${CMAKE_CURRENT_SOURCE_DIR}/common/leaks.supp':print_suppressions=0\" "
         "WIRESHARK_EXTCAP_DIR='${KAFKA_NO_EXTCAP}'")
     list(APPEND KAFKA_TEST_ENVIRONMENT "KAFKA_TSHARK_ENV=${KAFKA_TSHARK_ENV}" "KAFKA_TIME_FACTOR=6")

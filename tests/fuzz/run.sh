@@ -9,6 +9,7 @@
 # BUILD_DIR/seeds, new inputs go to BUILD_DIR/corpus, and crashes to BUILD_DIR/crashes. Exits with a nonzero status if
 # any target fails.
 set -eu
+export ASAN_OPTIONS=detect_stack_use_after_return=1${ASAN_OPTIONS:+:$ASAN_OPTIONS}
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
 archives=$top/tests/fuzz/seeds
