@@ -72,6 +72,10 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
     flow->source->is_plaintext |= has_request;
     if (is_message && framed->is_complete) {
         kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, framed->span);
+        /* A message inside the awaited one shows that its length was wrong. */
+        if (framed->span.start > flow->awaited.start) {
+            flow->awaited.end = MIN(flow->awaited.end, framed->span.start);
+        }
     } else if ((is_message || framed->pdu == NULL) && framed->span.end > flow->awaited.start) {
         bool is_same = flow->awaited.start == framed->span.start && flow->awaited_frame != 0;
         flow->awaited_frame = is_same ? flow->awaited_frame : framed->is_certain ? flow->last.frame : 0;
@@ -116,7 +120,9 @@ void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_fr
         track_plaintext(framed, is_message);
         return;
     }
-    omitted[KAFKA_OMITTED_NO_REASSEMBLY].count += is_message && !framed->is_complete;
+    if (is_message && !framed->is_complete) {
+        omitted[framed->can_reassemble ? KAFKA_OMITTED_TRUNCATED : KAFKA_OMITTED_NO_REASSEMBLY].count++;
+    }
     omitted[KAFKA_OMITTED_SKIPPED].count += pdu != NULL && !is_message ? pdu->size : 0;
     if (framed->flow != NULL) {
         track_decrypted(framed);
@@ -213,6 +219,16 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
     return is_lost || is_truncated || is_late;
 }
 
+/* Returns whether a reassembly limit has affected a stretch of the flow. */
+static bool is_discarded(const struct kafka_connection *connection, const struct kafka_tcp_flow *flow,
+                         struct kafka_tcp_span span)
+{
+    int64_t end = flow->sent.end;
+
+    return kafka_stream_has_discarded(connection->streams[flow == flow->tcp->client], flow->origin + (uint32_t)end,
+                                      (struct kafka_tcp_span){span.start - end, span.end - end});
+}
+
 static void count_undecoded(const struct counter *counter, const struct kafka_tcp_flow *flow,
                             struct kafka_tcp_span span)
 {
@@ -232,7 +248,7 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
     int64_t bytes = kafka_ranges_overlap(&flow->captured, span);
     if (flow->lacks_reassembly) {
         add(counter, KAFKA_OMITTED_NO_REASSEMBLY, bytes > 0);
-    } else if (connection != NULL && kafka_stream_has_overflowed(connection->streams[flow == flow->tcp->client])) {
+    } else if (connection != NULL && is_discarded(connection, flow, span)) {
         add(counter, KAFKA_OMITTED_BUFFER_LIMIT, bytes > 0);
     } else {
         add(counter, KAFKA_OMITTED_SKIPPED, bytes);
@@ -402,6 +418,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
     total->messages += tracked->messages;
     total->reopened += tracked->reopened;
     total->truncated += tracked->truncated;
+    total->is_unsorted |= tracked->is_unsorted;
     total->relay = tracked->relay.messages > total->relay.messages ? tracked->relay : total->relay;
     total->tunnel_count = kafka_tunnel_list_unread(all, total->tunnel_ports);
     for (size_t i = 0; i < KAFKA_OMISSION_KINDS; i++) {

@@ -80,6 +80,7 @@ struct kafka_coverage {
     uint64_t reopened;      /* losses in the overlap, which count again unless a later segment fills them */
     uint32_t overlap_frame; /* the last one of the previous chunk, or 0 */
     bool follows_overlap;
+    bool is_unsorted; /* a request follows its response in the file, although it has the earlier timestamp */
     bool is_redacted; /* keys cannot decrypt what was omitted */
 };
 

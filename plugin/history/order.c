@@ -79,7 +79,9 @@ void kafka_order_find_response(struct kafka_history *history, struct kafka_conne
         connection->last_answered = MAX(connection->last_answered, exchange->number);
     }
     if (exchange->response_frame != 0 && exchange->partial_response == NULL && !kafka_tcp_is_copy(tcp)) {
+        const nstime_t *latest_response = &kafka_tcp_peer(tcp->client)->last_payload.time;
         omitted[KAFKA_OMITTED_EARLY].count++;
+        history->coverage->is_unsorted |= nstime_cmp(&tcp->client->last_payload.time, latest_response) < 0;
         tcp->drops.final_frame = tcp->unreadable.final_frame = exchange->request_frame + 1;
     }
 }

@@ -242,6 +242,17 @@ static struct printed_field *field_at(unsigned index)
     return wmem_array_index(printed.fields, index);
 }
 
+bool kafka_is_printed_field(const header_field_info *info)
+{
+    ensure_output_mode();
+    for (unsigned i = 0; i < wmem_array_get_count(printed.fields); i++) {
+        if (field_at(i)->info == info) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool kafka_hide_unprinted(const packet_info *pinfo, proto_tree *tree)
 {
     ensure_output_mode();

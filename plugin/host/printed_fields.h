@@ -18,6 +18,9 @@
 bool kafka_hide_unprinted(const packet_info *pinfo, proto_tree *tree);
 void kafka_restore_unprinted(proto_tree *tree, bool is_changed);
 
+/* Returns whether an -e option names the field. Before 4.4, that does not make it referenced. `info` may be NULL. */
+bool kafka_is_printed_field(const header_field_info *info);
+
 /* Returns whether the command line is known to have a short option without an argument, such as 'l' for -l. */
 bool kafka_has_flag(char letter);
 

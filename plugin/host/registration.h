@@ -22,7 +22,12 @@ struct kafka_field_row {
  */
 void kafka_register_rows(const struct kafka_field_row *rows, size_t count);
 
-/* Keys of the file-scoped packet data that marks a segment as restored in length, withheld, or ordered for TLS. */
-enum { KAFKA_RESTORED_KEY, KAFKA_WITHHELD_KEY, KAFKA_ORDERED_KEY };
+/* Keys of the packet-scoped data under proto_kafka. The built-in dissector stores none. */
+enum {
+    KAFKA_KEY_OFFERED_TOPIC, /* the topic that Decode As offers */
+    KAFKA_KEY_LAST_TAPPED,   /* the latest struct kafka_tapped */
+    KAFKA_KEY_EXPORTS,       /* the array of exp_pdu_data_t that wait for the end of the segment */
+    KAFKA_KEY_ANNOTATIONS,   /* the list of what kafka_should_annotate() has accepted */
+};
 
 #endif

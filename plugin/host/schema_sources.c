@@ -14,6 +14,7 @@
 #include "payload/store/store.h"
 #include "host/preferences.h"
 #include "host/process.h"
+#include "host/subdissectors.h"
 #include "host/tcp_hook.h"
 
 #define MAX_BODY_SIZE (32U << 20)
@@ -165,7 +166,7 @@ static void track_body(tvbuff_t *tvb, packet_info *pinfo, bool has_registry_type
 
 static int dissect_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (!PINFO_FD_VISITED(pinfo)) {
+    if (!PINFO_FD_VISITED(pinfo) && !kafka_is_inside_record()) {
         track_body(tvb, pinfo, false);
     }
     return call_dissector_only(json_handle, tvb, pinfo, tree, data);
@@ -173,7 +174,7 @@ static int dissect_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, voi
 
 static int dissect_registry_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (!PINFO_FD_VISITED(pinfo)) {
+    if (!PINFO_FD_VISITED(pinfo) && !kafka_is_inside_record()) {
         track_body(tvb, pinfo, true);
     }
     return call_dissector_only(json_handle, tvb, pinfo, tree, data);

@@ -14,22 +14,20 @@
 /* Value of STRING_CASE_SENSITIVE, which Wireshark 4.0 lacks. */
 #define CASE_SENSITIVE 0
 
-/* Key of the offered topic in the packet-scoped data, which the built-in dissector does not use. */
-#define TOPIC_KEY 0
-
 static dissector_table_t topics;
 static dissector_handle_t json;
 static bool has_topic_dissectors;
+static bool is_inside_record;
 
 static void *offered_topic(packet_info *pinfo)
 {
-    return p_get_proto_data(pinfo->pool, pinfo, proto_kafka, TOPIC_KEY);
+    return p_get_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_OFFERED_TOPIC);
 }
 
 void kafka_offer_decode_as(packet_info *pinfo, const char *topic)
 {
     if (offered_topic(pinfo) == NULL) {
-        p_add_proto_data(pinfo->pool, pinfo, proto_kafka, TOPIC_KEY, wmem_strdup(pinfo->pool, topic));
+        p_add_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_OFFERED_TOPIC, wmem_strdup(pinfo->pool, topic));
     }
 }
 
@@ -102,25 +100,29 @@ dissector_handle_t kafka_topic_dissector(const char *topic)
     return dissector_get_string_handle(topics, topic);
 }
 
+bool kafka_is_inside_record(void)
+{
+    return is_inside_record;
+}
+
 /*
- * Removes the traces of a call. Wireshark allows only 500 layers per packet, and searches the packet's data linearly,
- * which would take quadratic time with an entry per record.
+ * Undoes what a call has changed in the packet, such as its addresses and ports. Its layers and data are removed too:
+ * Wireshark allows only 500 layers per packet, and searches the data linearly, which would take quadratic time.
  */
-static void restore_packet(packet_info *pinfo, const packet_info *saved, unsigned layers)
+static void restore_packet(packet_info *pinfo, packet_info saved, unsigned layers)
 {
     while (wmem_list_count(pinfo->layers) > layers) {
         wmem_list_remove_frame(pinfo->layers, wmem_list_tail(pinfo->layers));
     }
     g_slist_free(pinfo->proto_data);
-    pinfo->proto_data = saved->proto_data;
-    pinfo->curr_layer_num = saved->curr_layer_num;
-    pinfo->curr_proto_layer_num = saved->curr_proto_layer_num;
-    pinfo->current_proto = saved->current_proto;
-    pinfo->match_string = saved->match_string;
-    pinfo->can_desegment = saved->can_desegment;
-    pinfo->saved_can_desegment = saved->saved_can_desegment;
-    pinfo->desegment_offset = saved->desegment_offset;
-    pinfo->desegment_len = saved->desegment_len;
+    /* Wireshark frees these with the packet. */
+    saved.data_src = pinfo->data_src;
+    saved.frame_end_routines = pinfo->frame_end_routines;
+    saved.private_table = pinfo->private_table;
+#if !KAFKA_WIRESHARK_AT_LEAST(4, 2)
+    saved.dependent_frames = pinfo->dependent_frames;
+#endif
+    *pinfo = saved;
 }
 
 bool kafka_call_subdissector(dissector_handle_t handle, const char *topic, tvbuff_t *tvb, packet_info *pinfo,
@@ -129,8 +131,10 @@ bool kafka_call_subdissector(dissector_handle_t handle, const char *topic, tvbuf
     const packet_info saved = *pinfo;
     const unsigned layers = wmem_list_count(pinfo->layers);
     const bool was_writable = col_get_writable(pinfo->cinfo, -1);
+    const bool was_inside_record = is_inside_record;
     volatile bool is_accepted = true;
 
+    is_inside_record = true;
     col_set_writable(pinfo->cinfo, -1, false);
     pinfo->proto_data = NULL;
     pinfo->match_string = topic;
@@ -145,7 +149,8 @@ bool kafka_call_subdissector(dissector_handle_t handle, const char *topic, tvbuf
     }
     FINALLY
     {
-        restore_packet(pinfo, &saved, layers);
+        is_inside_record = was_inside_record;
+        restore_packet(pinfo, saved, layers);
         col_set_writable(pinfo->cinfo, -1, was_writable);
     }
     ENDTRY;

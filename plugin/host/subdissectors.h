@@ -29,4 +29,10 @@ void kafka_offer_decode_as(packet_info *pinfo, const char *topic);
 bool kafka_call_subdissector(dissector_handle_t handle, const char *topic, tvbuff_t *tvb, packet_info *pinfo,
                              proto_tree *tree);
 
+/*
+ * Returns whether kafka_call_subdissector() is running. Its dissector can reach IP, TCP and this plugin again, with
+ * packets that are not traffic of the capture. Every entry point of the plugin must then leave its state alone.
+ */
+bool kafka_is_inside_record(void);
+
 #endif

@@ -5,6 +5,9 @@
 
 #include "compat.h"
 
+/* The short name of the heuristic for decrypted data. */
+#define KAFKA_TLS_HEURISTIC "kafka_tls"
+
 struct kafka_handles {
     dissector_handle_t tcp;    /* called by TCP, with sequence numbers */
     dissector_handle_t stream; /* called by TLS */

@@ -5,8 +5,61 @@
 
 #include <epan/conversation.h>
 #include <epan/dissectors/packet-tcp.h>
+#include <epan/proto_data.h>
+
 #include "host/preferences.h"
+#include "host/registration.h"
 #include "net/connections.h"
+
+static int tcp_protocol(void)
+{
+    static int id = -1;
+
+    if (id == -1) {
+        id = proto_get_id_by_filter_name("tcp");
+    }
+    return id;
+}
+
+unsigned kafka_tcp_count_layers(const packet_info *pinfo)
+{
+    unsigned count = 0;
+
+    for (wmem_list_frame_t *layer = wmem_list_head(pinfo->layers); layer != NULL; layer = wmem_list_frame_next(layer)) {
+        count += GPOINTER_TO_INT(wmem_list_frame_data(layer)) == tcp_protocol();
+    }
+    return count;
+}
+
+static uint32_t key_of(const packet_info *pinfo, enum kafka_segment_mark mark)
+{
+    return kafka_tcp_count_layers(pinfo) * KAFKA_SEGMENT_MARKS + mark;
+}
+
+void kafka_segment_set_mark(packet_info *pinfo, enum kafka_segment_mark mark, void *data)
+{
+    p_add_proto_data(wmem_file_scope(), pinfo, proto_kafka, key_of(pinfo, mark), data);
+}
+
+void *kafka_segment_get_mark(packet_info *pinfo, enum kafka_segment_mark mark)
+{
+    return p_get_proto_data(wmem_file_scope(), pinfo, proto_kafka, key_of(pinfo, mark));
+}
+
+bool kafka_should_annotate(packet_info *pinfo, const void *subject)
+{
+    wmem_list_t *shown = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_ANNOTATIONS);
+
+    if (shown == NULL) {
+        shown = wmem_list_new(pinfo->pool);
+        p_add_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_ANNOTATIONS, shown);
+    }
+    if (wmem_list_find(shown, subject) != NULL) {
+        return false;
+    }
+    wmem_list_append(shown, (void *)subject);
+    return true;
+}
 
 struct conversation *kafka_conversation_get(packet_info *pinfo)
 {
@@ -24,7 +77,7 @@ struct conversation *kafka_conversation_get(packet_info *pinfo)
  */
 static const struct tcp_analysis *find_analysis(packet_info *pinfo)
 {
-    return conversation_get_proto_data(kafka_conversation_get(pinfo), proto_get_id_by_filter_name("tcp"));
+    return conversation_get_proto_data(kafka_conversation_get(pinfo), tcp_protocol());
 }
 
 static const struct tcp_analysis *analysis_of(struct kafka_connection *connection, packet_info *pinfo)

@@ -34,6 +34,9 @@ void kafka_tcp_hook_on_withheld(kafka_segment_cb *callback);
 /* Records whether the plugin has read the current payload. If not, the payload is handled as withheld. */
 void kafka_tcp_hook_set_delivered(bool is_delivered);
 
+/* Returns whether the current payload is being handled as withheld. */
+bool kafka_tcp_hook_is_withheld(const packet_info *pinfo);
+
 /*
  * Sets `*sequence` to the number in the current TCP header plus the payload's length. Returns false if the packet has
  * no such header or payload.

@@ -6,13 +6,12 @@
 #include <epan/exceptions.h>
 #include <epan/prefs.h>
 #include <epan/prefs-int.h>
-#include <epan/proto_data.h>
 #include <wiretap/wtap.h>
 
 #include "history/coverage.h"
 #include "host/preferences.h"
-#include "host/registration.h"
 #include "host/takeover.h"
+#include "host/tcp.h"
 
 /* Add a series only after tests/stream/transport/test_tls_order.py has passed with it, including the sweeps. */
 #define IS_TESTED_SERIES                                                                                               \
@@ -226,8 +225,7 @@ static bool is_available(void)
 int kafka_call_tcp(dissector_handle_t tcp, tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data,
                    const struct kafka_history *history, struct kafka_tcp_flow *flow)
 {
-    if (flow == NULL && is_available() &&
-        p_get_proto_data(wmem_file_scope(), pinfo, proto_kafka, KAFKA_ORDERED_KEY) != NULL) {
+    if (flow == NULL && is_available() && kafka_segment_get_mark(pinfo, KAFKA_MARK_ORDERED) != NULL) {
         return call_in_order(tcp, tvb, pinfo, tree, data);
     }
     if (flow == NULL || flow->tls.order.frame != pinfo->num || !is_available()) {
@@ -252,7 +250,7 @@ int kafka_call_tcp(dissector_handle_t tcp, tvbuff_t *tvb, packet_info *pinfo, pr
         order->unordered_end = order->end;
         return call_dissector_only(tcp, tvb, pinfo, tree, data);
     }
-    p_add_proto_data(wmem_file_scope(), pinfo, proto_kafka, KAFKA_ORDERED_KEY, flow);
+    kafka_segment_set_mark(pinfo, KAFKA_MARK_ORDERED, flow);
     int consumed = call_in_order(tcp, tvb, pinfo, tree, data);
     if (!flow->tcp->is_decrypted) {
         check_opening(flow, pinfo);

@@ -61,6 +61,22 @@ bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree)
     return expert_tap > 0 && have_tap_listener(expert_tap);
 }
 
+proto_tree *kafka_tree_last_subtree(proto_tree *tree)
+{
+    proto_item *last = kafka_tree_last_item(tree);
+
+    if (last == NULL) {
+        return tree;
+    }
+    proto_tree *subtree = proto_item_get_subtree(last);
+    return subtree != NULL ? subtree : proto_item_add_subtree(last, expanded_types[0]);
+}
+
+proto_tree *kafka_tree_for_note(proto_tree *tree)
+{
+    return kafka_tree_is_visible(tree) ? tree : kafka_tree_last_subtree(tree);
+}
+
 void kafka_tree_expand(proto_item *item, const proto_item *root)
 {
     for (size_t i = 0; i < array_length(expanded_types) && item != NULL && item != root; i++) {

@@ -44,6 +44,15 @@ bool kafka_wants_expert(const packet_info *pinfo, proto_tree *tree);
  */
 bool kafka_is_preparatory_pass(packet_info *pinfo);
 
+/* Returns the subtree of the last item in `tree`, or `tree` itself if it is empty or NULL. */
+proto_tree *kafka_tree_last_subtree(proto_tree *tree);
+
+/*
+ * Returns the parent for an item that is shown between the protocols, given the packet's top-level tree. tshark's
+ * protocol hierarchy lists every top-level item as a protocol, so the item is nested if the tree is not visible.
+ */
+proto_tree *kafka_tree_for_note(proto_tree *tree);
+
 /* Makes the GUI show `item` and its ancestors below `root` expanded, until the user collapses them. */
 void kafka_tree_expand(proto_item *item, const proto_item *root);
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Follows the sequence and acknowledgment numbers of each flow (one direction of a connection), and infers:
- * - Port reuse: a SYN with a new sequence number or after a FIN, or data more than MAX_RETRANSMISSION_DISTANCE before
- *   the flow's start, begins a new connection.
+ * - Port reuse: a SYN with a new sequence number or after a FIN begins a new connection. If the capture lacks that SYN,
+ *   so does a segment whose numbers cannot belong to the previous connection.
+ * - An ignored RST: both sides exchange new data MIN_SURVIVAL or more after it.
  * - The client: the side that sends the SYN, or else the first TLS handshake record or Kafka request.
  * - Network loss: the first unacknowledged byte is retransmitted after MIN_LOSS_TIME or more, with the window open.
  * - A late ACK: a burst is acknowledged after KAFKA_TCP_LATE_ACK or more, without a loss or a zero window.
@@ -24,8 +25,11 @@
  */
 #define MAX_HEAD_TURNS 12
 
-/* Data this far before the start of a flow exceeds common windows, so it is not a retransmission. */
-#define MAX_RETRANSMISSION_DISTANCE (INT64_C(64) * 1024 * 1024)
+/* A sequence number this far from those of a flow exceeds common windows, so reordering does not explain it. */
+#define MAX_SEQUENCE_DISTANCE (INT64_C(64) * 1024 * 1024)
+
+/* Packets that were in flight when a connection was reset have arrived after this time. */
+#define MIN_SURVIVAL (1000 * KAFKA_MILLISECOND)
 
 /* Maximum plausible unacknowledged bytes. This exceeds Linux's default limits for the socket buffers. */
 #define MAX_IN_FLIGHT (INT64_C(16) * 1024 * 1024)
@@ -109,14 +113,54 @@ static int64_t offset_of(struct kafka_tcp_flow *flow, uint32_t sequence)
     return kafka_tcp_offset(flow, sequence);
 }
 
-/* Returns whether the segment belongs to a new connection between the same endpoints. */
+/* Returns by how many bytes a sequence number precedes (negative) or follows those of the flow, or else 0. */
+static int64_t distance_from(const struct kafka_tcp_flow *flow, uint32_t sequence)
+{
+    int64_t offset = flow->has_origin ? kafka_tcp_offset(flow, sequence) : 0;
+
+    /* The SYN and the FIN each take one number. */
+    return offset - CLAMP(offset, -1, flow->sent.end + 1);
+}
+
+/* Returns whether the flow has sent an RST, and the packets that were then in flight have arrived by `now`. */
+static bool has_old_reset(const struct kafka_tcp_flow *flow, const nstime_t *now)
+{
+    return flow->rst.frame != 0 && kafka_time_between(&flow->rst.time, now) >= MIN_SURVIVAL;
+}
+
+/* Returns whether a sequence number is too far from those of the flow, given what the flow can still have sent. */
+static bool is_out_of_range(const struct kafka_tcp_flow *flow, uint32_t sequence, const nstime_t *now)
+{
+    int64_t distance = distance_from(flow, sequence);
+    bool has_ended = flow->fin.frame != 0 || has_old_reset(flow, now) || has_old_reset(kafka_tcp_peer(flow), now);
+    bool has_known_limit = has_ended && (distance > 0 || flow->syn.frame != 0);
+
+    return ABS(distance) > (has_known_limit ? 0 : MAX_SEQUENCE_DISTANCE);
+}
+
+/* Returns how many of the segment's sequence and acknowledgment numbers are out of range for the flow's connection. */
+static int count_out_of_range(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    bool has_ack = (segment->flags & KAFKA_TCP_ACK) != 0;
+
+    return is_out_of_range(flow, segment->sequence, &segment->at.time) +
+           (has_ack && is_out_of_range(kafka_tcp_peer(flow), segment->acknowledgment, &segment->at.time));
+}
+
+/* Returns whether the segment belongs to another connection between the same endpoints. */
 static bool reuses_ports(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     if ((segment->flags & KAFKA_TCP_SYN) != 0) {
         return offset_of(flow, segment->sequence + 1) != 0 || flow->fin.frame != 0;
     }
-    return segment->length > 0 && (segment->flags & KAFKA_TCP_RST) == 0 &&
-           offset_of(flow, segment->sequence) < -MAX_RETRANSMISSION_DISTANCE;
+    if ((segment->flags & KAFKA_TCP_RST) != 0) {
+        return false;
+    }
+    /* One number alone may jump ahead because the capture paused, but no data precedes the start or follows a FIN. */
+    int64_t distance = distance_from(flow, segment->sequence);
+    bool precedes_start = segment->length > 0 && distance < -MAX_SEQUENCE_DISTANCE;
+    bool follows_fin = flow->fin.frame != 0 && distance > 0;
+    return precedes_start || follows_fin || count_out_of_range(flow, segment) == 2;
 }
 
 int kafka_tcp_client_score(const struct kafka_tcp_flow *flow)
@@ -130,19 +174,23 @@ int kafka_tcp_client_score(const struct kafka_tcp_flow *flow)
                                  : 0;
 }
 
+static struct kafka_tcp_flow *select_flow(struct kafka_tcp *tcp, const struct kafka_endpoint *source,
+                                          const struct kafka_endpoint *destination)
+{
+    /* Check both endpoints, because in a redirected connection only the client's may match. */
+    bool is_first = kafka_endpoints_equal(&tcp->flows[0].sender, source) ||
+                    kafka_endpoints_equal(&tcp->flows[1].sender, destination);
+
+    return &tcp->flows[is_first ? 0 : 1];
+}
+
 struct kafka_tcp_flow *kafka_tcp_find(const struct kafka_tcp_connections *all, const struct kafka_endpoint *source,
                                       const struct kafka_endpoint *destination)
 {
     const struct kafka_endpoint key[2] = {*source, *destination};
     struct kafka_tcp *tcp = wmem_map_lookup(all->by_endpoints, key);
 
-    if (tcp == NULL) {
-        return NULL;
-    }
-    /* Check both endpoints, because in a redirected connection only the client's may match. */
-    bool is_first = kafka_endpoints_equal(&tcp->flows[0].sender, source) ||
-                    kafka_endpoints_equal(&tcp->flows[1].sender, destination);
-    return &tcp->flows[is_first ? 0 : 1];
+    return tcp != NULL ? select_flow(tcp, source, destination) : NULL;
 }
 
 static void set_sender(struct kafka_tcp_flow *flow, const struct kafka_endpoint *sender)
@@ -272,16 +320,33 @@ static struct kafka_tcp_flow *add_connection(struct kafka_tcp_connections *all, 
     return &tcp->flows[0];
 }
 
+/*
+ * Returns the segment's flow in the connection that `current` has replaced, if the segment fits that; otherwise NULL.
+ * The segment may be late, or the capture may have both sides of a firewall that rewrites sequence numbers.
+ */
+static struct kafka_tcp_flow *find_replaced(const struct kafka_tcp *current, const struct kafka_tcp_segment *segment)
+{
+    if (current->replaced == NULL || (segment->flags & KAFKA_TCP_SYN) != 0) {
+        return NULL;
+    }
+    struct kafka_tcp_flow *flow = select_flow(current->replaced, &segment->source, &segment->destination);
+    return flow->has_origin && count_out_of_range(flow, segment) == 0 ? flow : NULL;
+}
+
 static struct kafka_tcp_flow *ensure_flow(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
-    struct kafka_tcp_flow *flow = kafka_tcp_find(all, &segment->source, &segment->destination);
+    struct kafka_tcp_flow *current = kafka_tcp_find(all, &segment->source, &segment->destination);
 
-    if (flow != NULL && !reuses_ports(flow, segment)) {
-        return flow;
+    if (current != NULL && !reuses_ports(current, segment)) {
+        return current;
     }
     const struct kafka_endpoint key[2] = {segment->source, segment->destination};
-    flow = find_redirected(all, segment);
+    struct kafka_tcp_flow *flow = current != NULL ? find_replaced(current->tcp, segment) : NULL;
+    flow = flow != NULL ? flow : find_redirected(all, segment);
     flow = flow != NULL ? flow : add_connection(all, segment);
+    if (current != NULL) {
+        flow->tcp->replaced = current->tcp;
+    }
     wmem_map_insert(all->by_endpoints, wmem_memdup(all->scope, key, sizeof key), flow->tcp);
     return flow;
 }
@@ -305,8 +370,10 @@ static void extend(struct kafka_tcp_flow *flow, int64_t end)
 static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
 {
     struct kafka_tcp *tcp = flow->tcp;
+    /* A record in plaintext Kafka may hold anything. */
+    bool is_plaintext = flow->decoded.count > 0 && !tcp->is_decrypted;
 
-    if (!kafka_is_tls_record(segment->payload, segment->captured)) {
+    if (is_plaintext || !kafka_is_tls_record(segment->payload, segment->captured)) {
         return;
     }
     uint16_t length = kafka_tls_record_length(segment->payload);
@@ -797,11 +864,27 @@ static void track_drops(const struct kafka_tcp_flow *flow, const struct kafka_tc
     }
 }
 
+/*
+ * Forgets the flow's RST if it acknowledges data that the peer has sent long afterwards. The peer has ignored the RST,
+ * as it does if a middlebox forges one with the wrong sequence number (RFC 5961, section 3.2).
+ */
+static void track_survival(struct kafka_tcp_flow *flow, int64_t acknowledged)
+{
+    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+    bool acknowledges_latest = acknowledged > peer->acknowledged && acknowledged >= peer->reached;
+
+    if (acknowledges_latest && peer->last_payload.frame != 0 && has_old_reset(flow, &peer->last_payload.time)) {
+        flow->rst = (struct kafka_frame_time){0};
+        flow->tcp->is_end_published = false;
+    }
+}
+
 static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
     int64_t acknowledged = offset_of(peer, segment->acknowledgment);
 
+    track_survival(flow, acknowledged);
     track_delivery(peer, segment, acknowledged);
     stop_round_trip(peer, segment, acknowledged);
     if (acknowledged > peer->acknowledged && peer->acknowledged < peer->reached &&

@@ -63,7 +63,7 @@ struct kafka_stream {
     int64_t position; /* of the latest segment */
     size_t size;      /* cost of the pieces */
     size_t max_pending;
-    bool has_overflowed;
+    struct kafka_ranges discarded; /* undecoded bytes and gaps that a limit has made the stream give up */
 };
 
 struct kafka_stream_pool {
@@ -72,7 +72,11 @@ struct kafka_stream_pool {
     size_t size;
     size_t limit;
     size_t state_size;
-    kafka_framer *framer; /* of the current kafka_stream_add() */
+};
+
+/* The framer of one kafka_stream_add(). */
+struct framer {
+    kafka_framer *function;
     void *context;
 };
 
@@ -166,9 +170,16 @@ static void trim_piece(struct piece *piece, int64_t start)
     piece->starts_message = false;
 }
 
+static void give_up(struct kafka_stream *stream, int64_t start, int64_t end)
+{
+    kafka_ranges_add(&stream->discarded, stream->pool->scope, (struct kafka_tcp_span){start, end});
+}
+
 static void discard_piece(struct piece *piece)
 {
-    piece->stream->has_overflowed |= !piece->is_decoded;
+    if (!piece->is_decoded) {
+        give_up(piece->stream, piece->start, piece->end);
+    }
     free_piece(piece);
 }
 
@@ -188,9 +199,11 @@ static void keep(struct kafka_stream_run *run, struct piece piece, int64_t end)
 {
     struct piece *last = list_item(&run->kept, run->kept.previous);
     size_t cost = sizeof piece + (size_t)(end - piece.start);
+    /* A truncated message has been shown, and a truncated piece without one may still complete an earlier message. */
+    bool is_truncated_message = piece.is_decoded && piece.captured_end < end;
+    bool is_usable = piece.bytes != NULL ? !piece.is_isolated && !is_truncated_message : piece.is_decoded;
 
-    if (run->starts_stream || (piece.bytes != NULL && (piece.is_isolated || piece.captured_end < end)) ||
-        (piece.bytes == NULL && !piece.is_decoded)) {
+    if (run->starts_stream || !is_usable) {
         return;
     }
     if (piece.is_decoded) {
@@ -269,9 +282,8 @@ struct kafka_fragment *kafka_stream_fragments(const struct kafka_stream_data *da
 }
 
 /* Passes the pending bytes to the framer. `last` is the last of their pieces. */
-static void frame(struct kafka_stream_run *run, const struct piece *last)
+static void frame(struct kafka_stream_run *run, const struct piece *last, const struct framer *framer)
 {
-    const struct kafka_stream_pool *pool = run->stream->pool;
     const struct piece *first = last;
     const struct piece *piece;
 
@@ -291,9 +303,11 @@ static void frame(struct kafka_stream_run *run, const struct piece *last)
                                      .is_final = is_final(last)};
     if (captured > 0) {
         for (piece = first; piece != NULL; piece = list_item(&run->pending, piece->in_run.next)) {
-            memcpy(bytes + (piece->start - run->consumed), piece->bytes, captured_of(piece));
+            if (piece->bytes != NULL) {
+                memcpy(bytes + (piece->start - run->consumed), piece->bytes, captured_of(piece));
+            }
         }
-        pool->framer(pool->context, &data);
+        framer->function(framer->context, &data);
     }
     g_free(bytes);
     if (data.is_final) {
@@ -313,41 +327,41 @@ static bool should_skip(const struct kafka_stream_run *run, const struct piece *
 }
 
 /* Appends a piece to a run, which takes ownership of it. The piece has at most the bytes that the framer needs. */
-static void append(struct kafka_stream_run *run, struct piece *piece)
+static void append(struct kafka_stream_run *run, struct piece *piece, const struct framer *framer)
 {
     struct kafka_stream *stream = run->stream;
 
     run->is_skipping = should_skip(run, piece);
-    if (is_final(piece)) {
+    if (piece->is_isolated) {
         consume(run, run->end, false);
     }
     list_insert(&run->pending, &piece->in_run);
     run->end = piece->end;
     if (run->is_skipping) {
         struct kafka_stream_data data = {run, run->state, (uint32_t)piece->start, .length = length_of(piece)};
-        stream->pool->framer(stream->pool->context, &data);
+        framer->function(framer->context, &data);
         consume(run, run->end, false);
         run->has_boundary = true;
         return;
     }
     stream->max_pending = MAX(stream->max_pending, (size_t)(run->end - run->consumed));
-    if (run->needed > length_of(piece)) {
+    if (run->needed > length_of(piece) && !is_final(piece)) {
         run->needed -= (uint32_t)length_of(piece);
     } else {
-        frame(run, piece);
+        frame(run, piece, framer);
     }
 }
 
 /* Like append(), for a piece of any length. */
-static void extend(struct kafka_stream_run *run, struct piece *piece)
+static void extend(struct kafka_stream_run *run, struct piece *piece, const struct framer *framer)
 {
     while (run->needed > 0 && run->needed < length_of(piece) && run->needed <= captured_of(piece) &&
            !piece->is_isolated) {
         struct piece *front = copy_piece(*piece, piece->start + run->needed);
         trim_piece(piece, front->end);
-        append(run, front);
+        append(run, front, framer);
     }
-    append(run, piece);
+    append(run, piece, framer);
 }
 
 /* Adds an empty run at position `start`, after `left`. If `left` is NULL, it becomes the first run. */
@@ -403,7 +417,7 @@ static void merge(struct kafka_stream_run *left, struct kafka_stream_run *right)
 }
 
 /* Closes the gap between two runs. `left` reads the bytes of `right` for as long as it may find more in them. */
-static void join(struct kafka_stream_run *left, struct kafka_stream_run *right)
+static void join(struct kafka_stream_run *left, struct kafka_stream_run *right, const struct framer *framer)
 {
     while (left->has_boundary || left->consumed < right->start || left->end > right->consumed) {
         struct piece *piece = list_first(left->end < right->consumed ? &right->kept : &right->pending);
@@ -411,12 +425,12 @@ static void join(struct kafka_stream_run *left, struct kafka_stream_run *right)
             break;
         }
         if (!left->starts_stream && piece->moves >= MAX_MOVES) {
-            left->stream->has_overflowed |= !piece->is_decoded;
+            give_up(left->stream, piece->start, piece->end);
             break;
         }
         piece->moves++;
         list_remove(&piece->in_run);
-        extend(left, piece);
+        extend(left, piece, framer);
     }
     merge(left, right);
 }
@@ -427,7 +441,7 @@ static void enforce_limits(struct kafka_stream *stream)
     struct kafka_stream_run *run = list_first(&stream->runs);
 
     if (stream->run_count > KAFKA_STREAM_MAX_GAPS + 1) {
-        stream->has_overflowed = true;
+        give_up(stream, run->end, next_run(run)->start);
         merge(run, next_run(run));
     }
     while (run != NULL && stream->size > KAFKA_STREAM_WINDOW + 2 * stream->max_pending) {
@@ -443,11 +457,18 @@ static void enforce_limits(struct kafka_stream *stream)
     }
 }
 
+/* Converts a sequence number to the position nearest to the latest segment. */
+static int64_t position_of(const struct kafka_stream *stream, uint32_t sequence)
+{
+    return stream->position + (int32_t)(sequence - (uint32_t)stream->position);
+}
+
 void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_segment *segment, kafka_framer *framer,
                       void *context)
 {
-    int64_t start = stream->position + (int32_t)(segment->sequence - (uint32_t)stream->position);
+    int64_t start = position_of(stream, segment->sequence);
     struct kafka_stream_run *run = list_item(&stream->runs, stream->runs.previous);
+    const struct framer current = {framer, context};
     struct piece rest = {.stream = stream,
                          .at = segment->at,
                          .serial = ++stream->serial,
@@ -461,8 +482,6 @@ void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_seg
         return;
     }
     stream->position = start;
-    stream->pool->framer = framer;
-    stream->pool->context = context;
     while (run != NULL && run->start > start) {
         run = list_item(&stream->runs, run->in_stream.previous);
     }
@@ -476,12 +495,21 @@ void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_seg
     while (run->end < rest.captured_end) {
         struct kafka_stream_run *right = next_run(run);
         trim_piece(&rest, run->end);
-        extend(run, copy_piece(rest, right != NULL ? MIN(rest.end, right->start) : rest.end));
+        extend(run, copy_piece(rest, right != NULL ? MIN(rest.end, right->start) : rest.end), &current);
         if (right != NULL && run->end == right->start) {
-            join(run, right);
+            join(run, right, &current);
         }
     }
     enforce_limits(stream);
+}
+
+void kafka_stream_abandon(struct kafka_stream *stream, uint32_t sequence)
+{
+    struct kafka_stream_run *run = list_item(&stream->runs, stream->runs.previous);
+
+    if (run != NULL && run->end <= position_of(stream, sequence)) {
+        consume(run, run->end, false);
+    }
 }
 
 const void *kafka_stream_last_state(const struct kafka_stream *stream)
@@ -491,9 +519,13 @@ const void *kafka_stream_last_state(const struct kafka_stream *stream)
     return run != NULL ? run->state : NULL;
 }
 
-bool kafka_stream_has_overflowed(const struct kafka_stream *stream)
+bool kafka_stream_has_discarded(const struct kafka_stream *stream, uint32_t sequence, struct kafka_tcp_span span)
 {
-    return stream != NULL && stream->has_overflowed;
+    if (stream == NULL) {
+        return false;
+    }
+    int64_t base = position_of(stream, sequence);
+    return kafka_ranges_overlap(&stream->discarded, (struct kafka_tcp_span){base + span.start, base + span.end}) > 0;
 }
 
 struct kafka_stream *kafka_stream_new(struct kafka_stream_pool *pool)

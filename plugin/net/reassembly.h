@@ -52,7 +52,7 @@ struct kafka_stream_data {
     void *state; /* the framer's state; a new run has a copy of the preceding run's, or zeros */
     uint32_t sequence;
     size_t length;
-    size_t captured;
+    size_t captured;      /* less than `length` if the last segment is truncated */
     const uint8_t *bytes; /* valid during the call; NULL if another run decoded them: only advance `state` then */
     bool is_final;        /* unconsumed bytes will not be passed again; the framer may set this too */
     /* Set by the framer. */
@@ -61,7 +61,7 @@ struct kafka_stream_data {
     bool is_certain;   /* that boundary overrules the messages that a later run has found */
 };
 
-/* Splits `data` into messages with kafka_stream_consume(). Must return normally. */
+/* Splits `data` into messages with kafka_stream_consume(). Must return normally, and not add to the pool. */
 typedef void kafka_framer(void *context, struct kafka_stream_data *data);
 
 /*
@@ -86,6 +86,9 @@ struct kafka_stream *kafka_stream_new(struct kafka_stream_pool *pool);
 void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_segment *segment, kafka_framer *framer,
                       void *context);
 
+/* Gives up the incomplete message at the end of the stream, unless it has bytes at or after `sequence`. */
+void kafka_stream_abandon(struct kafka_stream *stream, uint32_t sequence);
+
 /* Consumes the next `length` bytes, which `data` must have: one message, or else bytes in which none starts. */
 void kafka_stream_consume(const struct kafka_stream_data *data, size_t length, bool is_message);
 
@@ -102,7 +105,10 @@ struct kafka_fragment *kafka_stream_fragments(const struct kafka_stream_data *da
 /* Returns the framer's state at the end of the stream, or NULL before the first byte. */
 const void *kafka_stream_last_state(const struct kafka_stream *stream);
 
-/* Returns whether a limit has made the stream give up a gap or undecoded bytes. `stream` may be NULL. */
-bool kafka_stream_has_overflowed(const struct kafka_stream *stream);
+/*
+ * Returns whether a limit has made the stream give up undecoded bytes or a gap within `span`. The span is relative to
+ * `sequence`, which must be within 2 GiB of the latest segment. `stream` may be NULL.
+ */
+bool kafka_stream_has_discarded(const struct kafka_stream *stream, uint32_t sequence, struct kafka_tcp_span span);
 
 #endif

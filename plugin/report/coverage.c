@@ -220,6 +220,8 @@ static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct
                omitted[KAFKA_OMITTED_LOST].count + omitted[KAFKA_OMITTED_TRUNCATED].count > 0) {
         warning.kind = "reordered-with-gaps";
         warning.remedy = "use {option} and compare, because it drops everything after a missing or truncated segment";
+    } else if (kind == KAFKA_OMITTED_EARLY && coverage->is_unsorted) {
+        warning.remedy = "sort the capture by time with reordercap";
     } else if (kind == KAFKA_OMITTED_ONLY_IN_COPY) {
         warning.filter = leg_filter(scope, coverage);
     } else if (kind == KAFKA_OMITTED_OTHER_DISSECTOR) {

@@ -11,9 +11,6 @@
 #include "containers/list.h"
 #include "net/copies.h"
 
-/* Key of the packet's last tapped message in its protocol data. */
-#define LAST_MESSAGE_KEY UINT32_MAX
-
 /* The "kafka" tap and the Export Objects tap. */
 static int taps[2];
 static size_t tap_count;
@@ -68,8 +65,8 @@ void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
     tapped->pinfo = pinfo;
     tapped->is_later_pass = pinfo->fd->visited;
     count_late_abort(tapped);
-    struct kafka_tapped *previous = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY);
-    p_set_proto_data(pinfo->pool, pinfo, proto_kafka, LAST_MESSAGE_KEY, tapped);
+    struct kafka_tapped *previous = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_LAST_TAPPED);
+    p_set_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_LAST_TAPPED, tapped);
     packet_count += previous == NULL;
     tapped->packet = packet_count;
     if (previous != NULL) {

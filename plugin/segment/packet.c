@@ -17,6 +17,7 @@
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
+#include "host/subdissectors.h"
 #include "host/value_names.h"
 #include "view/message.h"
 #include "host/preferences.h"
@@ -268,6 +269,9 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     size_t captured = tvb_captured_length(tvb);
     size_t header_size = kafka_pseudo_header_read(tvb_get_ptr(tvb, 0, (int)captured), captured, &chunk.header);
 
+    if (kafka_is_inside_record()) {
+        return call_data_dissector(tvb, pinfo, tree);
+    }
     kafka_field_groups_invalidate();
     if (header_size == 0) {
         proto_item *root = proto_tree_add_item(tree, proto_kafka, tvb, 0, -1, ENC_NA);

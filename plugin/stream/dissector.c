@@ -9,14 +9,17 @@
 
 #include "history/track.h"
 #include "host/preferences.h"
+#include "host/subdissectors.h"
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
 #include "host/tls_order.h"
 #include "report/message.h"
+#include "stream/exported_pdus.h"
 #include "stream/foreign.h"
 #include "stream/framing.h"
 #include "stream/locate.h"
 #include "stream/plaintext.h"
+#include "stream/probe.h"
 #include "stream/proxy.h"
 #include "stream/roles.h"
 #include "view/analysis/findings.h"
@@ -25,8 +28,8 @@
 #include "view/pdu/pdu.h"
 #include "view/pdu/request_start.h"
 
-/* Dissects a call without sequence numbers, whose caller reassembles. Returns false if it is not Kafka. */
-static bool dissect_decrypted(struct kafka_call *call)
+/* Dissects decrypted data or an exported message, which the caller reassembles. Returns false if it is not Kafka. */
+static bool dissect_in_order(struct kafka_call *call)
 {
     if (!kafka_locate_begin(call)) {
         return false;
@@ -61,35 +64,42 @@ static uint32_t sequence_of(const struct kafka_call *call, const struct tcpinfo 
                : kafka_tcp_absolute_sequence(call->connection, call->pinfo, reported);
 }
 
-static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp)
+static struct kafka_call new_call(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
-    struct kafka_call call = {
+    unsigned captured = tvb_captured_length(tvb);
+
+    return (struct kafka_call){
         .tvb = tvb,
         .pinfo = pinfo,
         .tree = tree,
         .connection = kafka_connection_get(pinfo),
+        .data = captured > 0 ? tvb_get_ptr(tvb, 0, (int)captured) : NULL,
         .length = tvb_reported_length(tvb),
-        .captured = tvb_captured_length(tvb),
-        .has_sequence = tcp != NULL,
+        .captured = captured,
         .can_reassemble = pinfo->can_desegment > 0,
         .flow = kafka_tcp_hook_flow(pinfo),
         .first_pass = !pinfo->fd->visited,
         .is_wanted = kafka_pdu_is_wanted(pinfo, tree) || kafka_tap_is_wanted(),
     };
+}
+
+static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp)
+{
+    struct kafka_call call = new_call(tvb, pinfo, tree);
 
     if (call.captured == 0) {
         return 0;
     }
     if (tcp != NULL) {
+        call.has_sequence = true;
         call.sequence = sequence_of(&call, tcp);
         call.segment_sequence = call.sequence;
         /* A file of exported PDUs has the segments and their sequence numbers, but no TCP header. */
         call.can_reassemble =
             call.can_reassemble || (!proto_is_frame_protocol(pinfo->layers, "tcp") && kafka_tcp_reassembles());
     }
-    call.data = tvb_get_ptr(tvb, 0, (int)call.captured);
     kafka_find_client(&call);
-    bool is_kafka = tcp != NULL ? kafka_plaintext_dissect(&call) : dissect_decrypted(&call);
+    bool is_kafka = tcp != NULL ? kafka_plaintext_dissect(&call) : dissect_in_order(&call);
     return is_kafka ? (int)tvb_reported_length(tvb) : 0;
 }
 
@@ -136,6 +146,9 @@ static void append_foreign_info(tvbuff_t *tvb, packet_info *pinfo)
 
 int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
+    if (kafka_is_inside_record()) {
+        return call_data_dissector(tvb, pinfo, tree);
+    }
     kafka_tcp_hook_set_delivered(true);
     /* An ICMP error only quotes the start of an earlier packet. */
     if (pinfo->flags.in_error_pkt) {
@@ -168,17 +181,48 @@ void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
     const struct kafka_request_start *start =
         kafka_find_request_start(kafka_capture, &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts});
 
-    if (start != NULL && !pinfo->flags.in_error_pkt) {
+    if (start != NULL && !pinfo->flags.in_error_pkt && kafka_should_annotate(pinfo, start)) {
         kafka_request_start_show(tvb, pinfo, tree, start);
         kafka_tap_request_start(pinfo, start);
     }
     kafka_findings_show(tvb, pinfo, tree);
+    kafka_export_end_segment(pinfo);
 }
 
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data _U_)
 {
+    if (kafka_is_inside_record()) {
+        return call_data_dissector(tvb, pinfo, tree);
+    }
     int consumed = dissect(tvb, pinfo, tree, NULL);
-
     kafka_limit_layers(pinfo);
     return consumed;
+}
+
+int kafka_dissect_exported(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    if (data == NULL || kafka_is_inside_record()) {
+        return call_data_dissector(tvb, pinfo, tree);
+    }
+    const struct kafka_exported_message message = kafka_read_exported(tvb, pinfo, data);
+    if (message.tvb == NULL) {
+        col_set_str(pinfo->cinfo, COL_PROTOCOL, "Kafka");
+        col_set_str(pinfo->cinfo, COL_INFO, "[Kafka fragment]");
+        return (int)tvb_captured_length(tvb);
+    }
+    kafka_frame_set_connection(pinfo, message.connection);
+    kafka_connection_set_client(message.connection, pinfo, message.to_broker);
+    struct kafka_call call = new_call(message.tvb, pinfo, tree);
+    call.is_exported = true;
+    call.has_sequence = true;
+    call.sequence = message.sequence;
+    call.segment_sequence = message.sequence;
+    call.to_broker = message.to_broker;
+    call.direction = &call.connection->directions[call.to_broker ? 1 : 0];
+    if (call.captured < KAFKA_LENGTH_SIZE || !kafka_is_possible_length(&call, (int32_t)kafka_load32(call.data))) {
+        return call_data_dissector(message.tvb, pinfo, tree);
+    }
+    (void)dissect_in_order(&call);
+    kafka_findings_show(tvb, pinfo, tree);
+    return (int)tvb_captured_length(tvb);
 }

@@ -28,6 +28,7 @@
 #include "host/preferences.h"
 #include "stream/plaintext.h"
 #include "stream/proxy.h"
+#include "host/subdissectors.h"
 #include "host/takeover.h"
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
@@ -68,8 +69,9 @@ static bool is_certain_request(tvbuff_t *tvb, size_t offset)
 /* Assigns the connection to this dissector if `tvb` starts with an unambiguous request. Returns whether it did. */
 static bool claim_by_request(tvbuff_t *tvb, packet_info *pinfo)
 {
-    if (kafka_options().use_builtin || pinfo->flags.in_error_pkt ||
-        !is_certain_request(tvb, kafka_proxy_header_size(tvb))) {
+    bool is_quoted = pinfo->flags.in_error_pkt || kafka_is_inside_record();
+
+    if (kafka_options().use_builtin || is_quoted || !is_certain_request(tvb, kafka_proxy_header_size(tvb))) {
         return false;
     }
     /*
@@ -258,8 +260,9 @@ static bool is_early_response(tvbuff_t *tvb, packet_info *pinfo)
 
 static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (kafka_options().use_builtin || is_assigned_elsewhere(pinfo->srcport) ||
-        is_assigned_elsewhere(pinfo->destport)) {
+    bool has_other_port = is_assigned_elsewhere(pinfo->srcport) || is_assigned_elsewhere(pinfo->destport);
+
+    if (kafka_options().use_builtin || has_other_port || kafka_is_inside_record()) {
         return false;
     }
     if (pinfo->ptype == PT_TCP && is_first_tls_frame(pinfo) && pinfo->can_desegment && is_lone_length(tvb)) {
@@ -331,5 +334,5 @@ void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)
     kafka_wrap_heuristic("smpp_tcp", &smpp_heuristic, recognize_smpp_unless_kafka);
     kafka_wrap_heuristic("dcerpc_tcp", &dcerpc_heuristic, recognize_dcerpc_unless_kafka);
     kafka_wrap_heuristic("lbmsrs_tcp", &lbmsrs_heuristic, recognize_lbmsrs_unless_kafka);
-    heur_dissector_add("tls", recognize_tls, "Kafka over TLS", "kafka_tls", proto_kafka, HEURISTIC_ENABLE);
+    heur_dissector_add("tls", recognize_tls, "Kafka over TLS", KAFKA_TLS_HEURISTIC, proto_kafka, HEURISTIC_ENABLE);
 }

@@ -19,12 +19,19 @@ bool kafka_locate_begin(struct kafka_call *call);
 
 /*
  * Classifies the bytes at `offset`. The caller must show the result before locating the next boundary. Later passes use
- * this only for decrypted data.
+ * this only for decrypted data and exported messages.
  */
 struct kafka_boundary kafka_locate(struct kafka_call *call, size_t offset);
 
 /* Returns whether the request just located, `bytes`, may be a false positive of resynchronization. First pass only. */
 bool kafka_locate_may_be_misframed(const struct kafka_call *call, const struct kafka_cursor *bytes);
+
+/*
+ * Returns whether an identified message starts in a new segment, inside the guess that is being reassembled. A long
+ * guess is probed again only when its size doubles, which may be never. `latest` is the state at the end of the stream,
+ * or NULL. First pass only.
+ */
+bool kafka_locate_disproves_guess(struct kafka_call *segment, const struct kafka_direction *latest);
 
 /* Advances the direction past the call, whose bytes are messages that have been decoded already. First pass only. */
 void kafka_locate_skip_decoded(struct kafka_call *call);

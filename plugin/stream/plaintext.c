@@ -28,7 +28,7 @@ static struct kafka_call show_reassembled(const struct kafka_call *call, const s
     result.reassembled = message;
     result.data = message->bytes;
     result.length = message->length;
-    result.captured = message->length;
+    result.captured = message->captured;
     result.sequence = message->fragments[0].sequence;
     return result;
 }
@@ -39,10 +39,12 @@ static const struct kafka_reassembled *reassemble(const struct kafka_call *call,
 {
     wmem_allocator_t *scope = kafka_is_single_pass() ? call->pinfo->pool : call->connection->scope;
     struct kafka_reassembled *message = wmem_new(scope, struct kafka_reassembled);
+    size_t captured = MIN(length, data->captured - offset);
 
     *message = (struct kafka_reassembled){.frame = call->pinfo->num,
                                           .length = (uint32_t)length,
-                                          .bytes = wmem_memdup(scope, data->bytes + offset, length),
+                                          .captured = (uint32_t)captured,
+                                          .bytes = wmem_memdup(scope, data->bytes + offset, captured),
                                           .to_broker = call->to_broker};
     message->fragments = kafka_stream_fragments(data, length, scope, &message->fragment_count);
     if (!kafka_is_single_pass()) {
@@ -83,7 +85,7 @@ static void show_located(struct kafka_call *segment, const struct kafka_call *ca
         }
     } else if (kafka_stream_is_in_segment(data, length)) {
         kafka_show_boundary(segment, call->sequence + (uint32_t)offset - segment->sequence, &boundary);
-    } else {
+    } else if (offset < call->captured) {
         struct kafka_call message = show_reassembled(segment, reassemble(call, data, offset, length));
         kafka_show_boundary(&message, 0, &boundary);
     }
@@ -184,6 +186,9 @@ static void add_segment(struct kafka_call *call)
         .follows_gap = flow != NULL && flow->syn.frame != 0 && !flow->has_preamble,
     };
 
+    if (kafka_locate_disproves_guess(call, kafka_stream_last_state(stream))) {
+        kafka_stream_abandon(stream, segment.sequence);
+    }
     kafka_stream_add(stream, &segment, frame, call);
     /* TCP will withhold the segment that fills the gap, so no proxy dissector will show where the tunnel leads. */
     if (call->tvb != NULL && flow != NULL && flow->has_preamble && flow->tcp->connection == NULL &&

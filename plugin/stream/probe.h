@@ -42,6 +42,9 @@ enum kafka_match kafka_probe(struct kafka_call *call, size_t offset, enum kafka_
  */
 bool kafka_is_anchor(const struct kafka_call *call, size_t offset, int32_t length);
 
+/* Returns whether the message at `offset` has a client ID or, as a response, a request in flight. */
+bool kafka_is_identified(const struct kafka_call *call, size_t offset);
+
 /* Returns whether the message fits its schema exactly if its length is taken to be `length`, whatever the prefix is. */
 bool kafka_fits_length(const struct kafka_call *call, size_t offset, int32_t length);
 

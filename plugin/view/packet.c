@@ -76,6 +76,34 @@ void kafka_frame_set_connection(packet_info *pinfo, struct kafka_connection *con
     get_frame_state(pinfo)->chosen = connection;
 }
 
+/*
+ * Returns whether a segment belongs to another connection than the conversation's latest. TCP starts a new conversation
+ * on reused ports only if the capture has the SYN.
+ */
+static bool is_other_connection(const struct kafka_connection *latest, const struct kafka_tcp *tcp)
+{
+    if (latest->tcp != NULL) {
+        return latest->tcp != tcp;
+    }
+    return latest->port_users != NULL && tcp->connection != NULL;
+}
+
+/* Assigns the conversation to the state of `tcp` from `frame` on, and returns that state. */
+static struct kafka_connection *switch_connection(conversation_t *conversation, struct kafka_connection *latest,
+                                                  const struct kafka_tcp *tcp, uint32_t frame)
+{
+    struct kafka_connection *next = tcp->connection != NULL ? tcp->connection : kafka_connection_new(latest->scope);
+
+    if (latest->port_users == NULL) {
+        latest->port_users = wmem_tree_new(latest->scope);
+        wmem_tree_insert32(latest->port_users, 0, latest);
+    }
+    next->port_users = latest->port_users;
+    wmem_tree_insert32(next->port_users, frame, next);
+    conversation_add_proto_data(conversation, PROTO_DATA_KEY, next);
+    return next;
+}
+
 struct kafka_connection *kafka_connection_get(packet_info *pinfo)
 {
     struct kafka_connection *chosen = get_frame_state(pinfo)->chosen;
@@ -86,6 +114,12 @@ struct kafka_connection *kafka_connection_get(packet_info *pinfo)
     conversation_t *conversation = kafka_conversation_get(pinfo);
     struct kafka_connection *connection = conversation_get_proto_data(conversation, PROTO_DATA_KEY);
     const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
+    if (connection != NULL && connection->port_users != NULL && pinfo->fd->visited) {
+        return wmem_tree_lookup32_le(connection->port_users, pinfo->num);
+    }
+    if (connection != NULL && flow != NULL && is_other_connection(connection, flow->tcp)) {
+        return switch_connection(conversation, connection, flow->tcp, pinfo->num);
+    }
     /*
      * TCP may split a connection into two conversations, which then share their state: if it is redirected, or, since
      * Wireshark 4.4, if one side's FIN is captured before the other's SYN.

@@ -33,7 +33,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (uint32_t offset = 0; offset < STREAM_SIZE; offset += model.message_size) {
         bool is_complete = memchr(is_captured + offset, 0, model.message_size) == NULL;
         bool is_decoded = g_hash_table_contains(model.decoded, GUINT_TO_POINTER(offset));
-        REQUIRE(is_decoded ? is_complete : !is_complete || has_truncated || kafka_stream_has_overflowed(model.stream));
+        bool is_discarded = model_has_discarded(model.stream, offset, model.message_size);
+        REQUIRE(is_decoded ? is_complete : !is_complete || has_truncated || is_discarded);
     }
     model_free(&model);
     return 0;

@@ -92,6 +92,12 @@ static inline void model_frame(void *context, struct kafka_stream_data *data)
     }
 }
 
+/* Returns whether a limit has affected the `length` bytes at `offset`. */
+static inline bool model_has_discarded(const struct kafka_stream *stream, uint32_t offset, uint32_t length)
+{
+    return kafka_stream_has_discarded(stream, MODEL_ORIGIN + offset, (struct kafka_tcp_span){0, length});
+}
+
 /* Adds `length` bytes at `offset`, of which the first `captured` are in the capture. */
 static inline void model_add(struct model *model, uint32_t offset, uint32_t length, uint32_t captured)
 {

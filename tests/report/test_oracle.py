@@ -4,6 +4,7 @@
 import base64
 import functools
 import json
+import re
 from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -306,10 +307,13 @@ def test_incomplete_captures_report_a_subset(name: str) -> None:
     for degrade in (lossy, truncated, midstream):
         actual = run_tables(degrade(name), capture(name).options)
         assert actual.batches or degrade is truncated, degrade
-        assert not spurious_rows(with_names(actual.records, expected.topics), expected.records()), degrade
-        assert not spurious_rows(
-            with_names(batch_rows(actual.batches), expected.topics), batch_rows(expected.batches())
-        ), degrade
+        records, batches = actual.records, actual.batches
+        if degrade is truncated:
+            # A truncated message is shown in its first truncated packet, which need not be its last.
+            records = Counter((None, *row[1:]) for row in records.elements())
+            batches = Counter(re.sub(r"frame: \d+", "frame: -", line) for line in batches.elements())
+        assert not spurious_rows(with_names(records, expected.topics), expected.records()), degrade
+        assert not spurious_rows(with_names(batch_rows(batches), expected.topics), batch_rows(expected.batches()))
         assert not errors_of(actual) - expected.errors(), degrade
         for (topic, *key), flow in flows_of(actual).items():
             if key[-1] is None:  # the client of an assumed response is unknown

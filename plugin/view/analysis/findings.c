@@ -13,6 +13,7 @@
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "host/registration.h"
+#include "host/tcp.h"
 #include "host/tree.h"
 #include "host/work_counts.h"
 #include "view/capture.h"
@@ -276,12 +277,12 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
     /* Expert infos are attributed to the current protocol. */
     const char *protocol = pinfo->current_proto;
     pinfo->current_proto = "Kafka";
-    if (findings != NULL) {
-        show_findings(tvb, pinfo, tree, findings);
+    if (findings != NULL && kafka_should_annotate(pinfo, findings)) {
+        show_findings(tvb, pinfo, kafka_tree_for_note(tree), findings);
     }
     /* Encrypted or failing connections have findings but no messages. */
     if (marks.overview != NULL && pinfo->num == (first_message_frame != 0 ? first_message_frame : marks.first_frame)) {
-        show_overview(tvb, pinfo, tree);
+        show_overview(tvb, pinfo, kafka_tree_for_note(tree));
     }
     pinfo->current_proto = protocol;
 }

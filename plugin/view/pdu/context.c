@@ -15,6 +15,7 @@
 #include "view/analysis/times.h"
 #include "view/analysis/transactions.h"
 #include "view/message.h"
+#include "view/problems.h"
 #include "view/secrets.h"
 #include "host/tree.h"
 
@@ -68,6 +69,15 @@ void kafka_pdu_show_unknown(struct kafka_pdu_view *view)
     if (length > 0) {
         kafka_add_raw(view->show.pinfo, view->show.tree, hf_kafka_unknown_body, view->show.tvb, view->cursor.offset,
                       length);
+    }
+}
+
+void kafka_pdu_show_unparsed(struct kafka_pdu_view *view)
+{
+    kafka_pdu_show_unknown(view);
+    if (view->cursor.captured < view->cursor.limit) {
+        kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_truncated, "%s byte %zu",
+                                kafka_truncated_reason(view->show.pinfo), view->cursor.captured);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "containers/hash.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
+#include "host/tcp_fields.h"
 #include "host/tree.h"
 #include "view/item/fields.h"
 
@@ -38,20 +39,39 @@ void kafka_fragments_track(struct kafka_connection *connection, const struct kaf
     }
 }
 
-/* The list may use half of the frame's items, which leaves the rest for the message. */
+static bool has_room_for_fragment(const proto_tree *tree)
+{
+    /* The lists may use half of the frame's items, which leaves the rest for the message. */
+    return kafka_tree_item_count(tree) < kafka_max_items() / 2;
+}
+
+static void add_tcp_fields(tvbuff_t *tvb, const packet_info *pinfo, proto_tree *tree,
+                           const struct kafka_reassembled *message)
+{
+    kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_SEGMENTS, tvb, 0);
+    for (uint32_t i = 0; i < message->fragment_count && has_room_for_fragment(tree); i++) {
+        kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_SEGMENT, tvb, message->fragments[i].at.frame);
+    }
+    kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_SEGMENT_COUNT, tvb, message->fragment_count);
+    kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_REASSEMBLED_LENGTH, tvb, message->length);
+    kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_REASSEMBLED_DATA, tvb, 0);
+}
+
 static void show_list(tvbuff_t *segment, tvbuff_t *tvb, proto_tree *tree, const struct kafka_reassembled *message)
 {
     proto_item *root =
-        proto_tree_add_none_format(tree, hf_fragments, tvb, 0, (int)message->length, "%u Kafka Fragment%s (%u bytes)",
+        proto_tree_add_none_format(tree, hf_fragments, tvb, 0, (int)message->captured, "%u Kafka Fragment%s (%u bytes)",
                                    message->fragment_count, message->fragment_count == 1 ? "" : "s", message->length);
     proto_tree *list = proto_item_add_subtree(root, ett_fragments);
     uint32_t shown = 0;
 
     proto_item_set_generated(root);
-    for (; shown < message->fragment_count && kafka_tree_item_count(tree) < kafka_max_items() / 2; shown++) {
+    for (; shown < message->fragment_count && has_room_for_fragment(tree); shown++) {
         const struct kafka_fragment *fragment = &message->fragments[shown];
         uint32_t offset = fragment->sequence - message->fragments[0].sequence;
-        proto_item_set_generated(proto_tree_add_uint_format(list, hf_fragment, tvb, (int)offset, (int)fragment->length,
+        uint32_t start = MIN(offset, message->captured);
+        uint32_t captured = MIN(fragment->length, message->captured - start);
+        proto_item_set_generated(proto_tree_add_uint_format(list, hf_fragment, tvb, (int)start, (int)captured,
                                                             fragment->at.frame, "Frame: %u, payload: %u-%u (%u byte%s)",
                                                             fragment->at.frame, offset, offset + fragment->length - 1,
                                                             fragment->length, fragment->length == 1 ? "" : "s"));
@@ -70,14 +90,15 @@ static void show_list(tvbuff_t *segment, tvbuff_t *tvb, proto_tree *tree, const 
 tvbuff_t *kafka_fragments_show(tvbuff_t *segment, packet_info *pinfo, proto_tree *tree,
                                const struct kafka_reassembled *message)
 {
-    tvbuff_t *tvb = tvb_new_child_real_data(segment, message->bytes, message->length, (int)message->length);
+    tvbuff_t *tvb = tvb_new_child_real_data(segment, message->bytes, message->captured, (int)message->length);
 
     add_new_data_source(pinfo, tvb, "Reassembled Kafka");
     for (uint32_t i = 0; i < message->fragment_count && !kafka_is_single_pass(); i++) {
         kafka_depend_on_frame(pinfo, message->fragments[i].at.frame);
     }
     if (tree != NULL) {
-        show_list(segment, tvb, tree, message);
+        add_tcp_fields(tvb, pinfo, tree, message);
+        show_list(segment, tvb, kafka_tree_for_note(tree), message);
     }
     return tvb;
 }
@@ -99,7 +120,9 @@ size_t kafka_fragments_show_links(tvbuff_t *segment, const packet_info *pinfo, p
         total += (size_t)overlap;
         if (link->message->frame != linked_frame) {
             linked_frame = link->message->frame;
-            proto_item_set_generated(proto_tree_add_uint(tree, hf_reassembled_in, segment, 0, 0, linked_frame));
+            kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_REASSEMBLED_IN, segment, linked_frame);
+            proto_item_set_generated(
+                proto_tree_add_uint(kafka_tree_for_note(tree), hf_reassembled_in, segment, 0, 0, linked_frame));
         }
     }
     return total;

@@ -10,8 +10,9 @@
 
 /* A message that does not lie within the segment that completed it. */
 struct kafka_reassembled {
-    uint32_t frame;  /* in which it is shown */
-    uint32_t length; /* of `bytes`, including the length prefix */
+    uint32_t frame;    /* in which it is shown */
+    uint32_t length;   /* on the wire, including the length prefix */
+    uint32_t captured; /* size of `bytes`; less than `length` if the last fragment is truncated */
     const uint8_t *bytes;
     const struct kafka_fragment *fragments; /* in stream order */
     uint32_t fragment_count;

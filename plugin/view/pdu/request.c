@@ -136,7 +136,7 @@ void kafka_request_show(struct kafka_pdu_view *view)
                                 header->api_key);
         show_request_links(view);
         show_client_id(view);
-        kafka_pdu_show_unknown(view);
+        kafka_pdu_show_unparsed(view);
         return;
     }
     kafka_pdu_check_version(view, items.version, header->api->request);

@@ -5,6 +5,7 @@
 
 #include "history/close.h"
 #include "host/escape.h"
+#include "host/tree.h"
 #include "net/copies.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
@@ -50,7 +51,7 @@ void kafka_request_start_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tre
         const char *protocol = pinfo->current_proto;
         proto_item *item = NULL;
         pinfo->current_proto = "Kafka";
-        (void)proto_tree_add_subtree_format(tree, tvb, 0, 0, ett_kafka, &item, "Kafka (%s)",
+        (void)proto_tree_add_subtree_format(kafka_tree_for_note(tree), tvb, 0, 0, ett_kafka, &item, "Kafka (%s)",
                                             describe(pinfo, start->exchange));
         kafka_expert_add_format(pinfo, item, &ei_interrupted,
                                 "Incomplete request of %" PRIu32 " bytes: the %s %s the connection in frame %u",

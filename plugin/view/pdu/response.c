@@ -125,7 +125,7 @@ static void show_unmatched_response(struct kafka_pdu_view *view, proto_item *id,
         proto_item_set_generated(
             proto_tree_add_string(view->show.tree, hf_kafka_response_candidate, view->show.tvb, 0, 0, text));
     }
-    kafka_pdu_show_unknown(view);
+    kafka_pdu_show_unparsed(view);
 }
 
 void kafka_response_show(struct kafka_pdu_view *view)
@@ -135,7 +135,7 @@ void kafka_response_show(struct kafka_pdu_view *view)
     int32_t correlation_id;
 
     if (kafka_read_int32(&view->cursor, &correlation_id) != KAFKA_OK) {
-        kafka_pdu_show_unknown(view);
+        kafka_pdu_show_unparsed(view);
         return;
     }
     proto_item *id = kafka_pdu_add_int(view, hf_kafka_correlation_id, offset, 4, correlation_id);
@@ -148,7 +148,7 @@ void kafka_response_show(struct kafka_pdu_view *view)
         kafka_pdu_show_state(view, exchange);
     }
     if (view->api == NULL) {
-        kafka_pdu_show_unknown(view);
+        kafka_pdu_show_unparsed(view);
         return;
     }
     kafka_pdu_check_version(view, version, view->api->response);

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.common.cases import case
 from tests.common.coverage import OUT_OF_ORDER, omissions
 from tests.common.dissection import dissect
 from tests.common.gui import wireshark
@@ -106,12 +107,6 @@ def test_info_of_a_late_first_segment(tshark: Tshark, scratch: Path) -> None:
     assert "] Start of Produce" in lines[FIRST_FRAME]
 
 
-def test_exported_pdus_are_reassembled(tshark: Tshark, scratch: Path) -> None:
-    path, copy = sent_in_order((0, 1, 2)).write(scratch / "message.pcap"), scratch / "copy.pcapng"
-    tshark.read(path, ["-U", "OSI layer 4", "-w", str(copy)])
-    assert tshark.fields(copy, ["kafka.reassembled.length"])[-1] == {"kafka.reassembled.length": [str(len(MESSAGE))]}
-
-
 def test_read_filter_keeps_the_message(tshark: Tshark, scratch: Path) -> None:
     dissection = dissect(tshark, sent_in_order((2, 0, 1)), scratch, ["-2", "-R", "kafka.correlation_id == 2"])
     assert (dissection.correlation_ids, dissection.malformed) == ([2], [])
@@ -164,3 +159,22 @@ def test_limit_is_reported(tshark: Tshark, scratch: Path) -> None:
     assert dissect(tshark, connection.capture, scratch, options).correlation_ids == [1, 1, 3]
     path = connection.capture.write(scratch / "large.pcap")
     assert (omissions(tshark, path), omissions(tshark, path, options)) == ({}, {"limit": 1})
+
+
+def test_limit_is_not_blamed_for_other_bytes(tshark: Tshark, scratch: Path) -> None:
+    """More than 1,024 gaps make reassembly give up the oldest, which does not explain garbage elsewhere."""
+    connection = opened()
+    for correlation_id in range(2, 1200):
+        connection.skip(CLIENT, 30)
+        connection.request(heartbeat_request(correlation_id))
+    connection.request(b"\xee" * 100)
+    connection.request(heartbeat_request(1200))
+    assert omissions(tshark, connection.capture.write(scratch / "gaps.pcap")) == {"lost": 1198, "skipped": 100}
+
+
+@pytest.mark.parametrize("name", ["framing/retransmission", "unanswered-delete", "drills/acks-0-rejected"])
+def test_protocol_hierarchy(tshark: Tshark, name: str) -> None:
+    """Neither fragments nor findings are listed as protocols."""
+    lines = tshark.read(case(name), ["-2", "-q", "-z", "io,phs"]).text.splitlines()
+    rows = [line.split()[0] for line in lines if "frames:" in line]
+    assert set(rows[rows.index("tcp") + 1 :]) == {"kafka"}

@@ -5,11 +5,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.common.cases import case
 from tests.common.dissection import dissect
 from tests.common.expert_names import TRUNCATED
 from tests.common.marks import PASSES
 from tests.common.messages import heartbeat_request, heartbeat_response, metadata_request, metadata_response
-from tests.common.pcap_writer import Capture, Connection
+from tests.common.pcap_writer import CLIENT, Capture, Connection
 from tests.common.splitter import REQUEST, RESPONSE
 from tests.common.tshark import Tshark
 
@@ -57,18 +58,14 @@ def test_truncated_multi_segment_pdu(tshark: Tshark, scratch: Path, passes: tupl
 def test_header_in_separate_segment(
     tshark: Tshark, scratch: Path, truncated_before: bool, passes: tuple[str, ...]
 ) -> None:
-    """Brokers send a Fetch response's header separately, so it is captured in full while the records are truncated.
-
-    If truncation was seen earlier in this direction, the response is shown in the header's frame. Otherwise it is not
-    shown, but is still paired with its request.
-    """
+    """Brokers send a Fetch response's header separately, so it is captured in full while the records are truncated."""
     capture = Capture(snaplen=HEADERS + 100)
     connection = Connection(capture).open()
     if truncated_before:
         connection.request(metadata_request(1, []))
         connection.response(metadata_response(1, ["t" * 200]))
     (request_frame,) = connection.request(metadata_request(2, []))
-    header, _rest, _tail = connection.response(metadata_response(2, ["first", "t" * 800]), [60, 700, 1448])
+    _header, rest, _tail = connection.response(metadata_response(2, ["first", "t" * 800]), [60, 700, 1448])
     (last,) = connection.request(heartbeat_request(3))
     (response_frame,) = connection.response(heartbeat_response(3))
     pdus = {
@@ -78,12 +75,44 @@ def test_header_in_separate_segment(
     }
     assert list(pdus) == [
         (request_frame, REQUEST),
-        *[(header, RESPONSE)] * truncated_before,
+        (rest, RESPONSE),
         (last, REQUEST),
         (response_frame, RESPONSE),
     ]
-    assert pdus[request_frame, REQUEST].number("kafka.response_frame") == (header if passes else None)
+    assert pdus[request_frame, REQUEST].number("kafka.response_frame") == (rest if passes else None)
     assert pdus[request_frame, REQUEST].item.first("kafka.no_response") is None
-    if truncated_before:
-        assert pdus[header, RESPONSE].number("kafka.request_frame") == request_frame
-        assert pdus[header, RESPONSE].item.display_values("kafka.topic_name") == ["first"]
+    assert pdus[rest, RESPONSE].number("kafka.request_frame") == request_frame
+    assert pdus[rest, RESPONSE].item.display_values("kafka.topic_name") == ["first"]
+
+
+@PASSES
+def test_one_truncated_packet(tshark: Tshark, passes: tuple[str, ...]) -> None:
+    """With receive offload, only some packets exceed the snapshot length. Later messages are still reassembled."""
+    options = [*passes, "-Y", "kafka.message_value", "-Tfields", "-eframe.number"]
+    assert tshark.read(case("framing/one-truncated-packet"), options).text.split() == ["10", "16"]
+
+
+@PASSES
+def test_late_start_of_a_message_that_ends_in_a_truncated_packet(
+    tshark: Tshark, scratch: Path, passes: tuple[str, ...]
+) -> None:
+    capture = Capture(snaplen=HEADERS + 100)
+    connection = Connection(capture).open()
+    first, second = metadata_request(1, ["a" * 60]), metadata_request(2, ["b" * 200])
+    connection.segment(CLIENT, 50, first[50:] + second)
+    connection.segment(CLIENT, 0, first[:50])
+    pdus = dissect(tshark, capture, scratch, passes).pdus
+    assert [(pdu.correlation_id, pdu.item.display_values("kafka.topic_name")) for pdu in pdus] == [
+        (2, []),
+        (1, ["a" * 60]),
+    ]
+
+
+def test_truncated_response_without_a_request(tshark: Tshark, scratch: Path) -> None:
+    capture = Capture(snaplen=HEADERS + 100)
+    connection = Connection(capture).open()
+    connection.request(heartbeat_request(1))
+    connection.response(heartbeat_response(1))
+    connection.skip(CLIENT, 50)
+    (frame,) = connection.response(metadata_response(2, ["t" * 200]))
+    assert [e.frame for e in dissect(tshark, capture, scratch).experts if e.name == TRUNCATED] == [frame]

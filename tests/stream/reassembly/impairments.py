@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """
-Rewrites traffic as a bad network or capture point would deliver it. Only "drops" removes bytes.
+Rewrites traffic as a bad network or capture point would deliver it. The last three IMPAIRMENTS remove bytes.
 
 To write the capture of a failed test:
 
@@ -25,6 +25,7 @@ from tests.stream.reassembly.oracle import PORT
 
 PEER = {CLIENT: SERVER, SERVER: CLIENT}
 MSS = 1448
+HEADERS = 14 + 20 + 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,6 +183,30 @@ def drop(packets: list[Packet], rng: Random) -> list[Packet]:
     return [p for p in packets if p.flags & SYN or rng.random() >= 0.01]
 
 
+def nearby_gaps(packets: list[Packet], rng: Random) -> list[Packet]:
+    """Omits pairs of segments of one direction that are up to four segments apart."""
+    omitted = set()
+    for side in PEER:
+        segments = [i for i, packet in enumerate(packets) if packet.side == side and packet.payload]
+        for position in range(len(segments) - 5):
+            if rng.random() < 0.02:
+                omitted |= {segments[position], segments[position + rng.randint(2, 5)]}
+    return [packet for i, packet in enumerate(packets) if i not in omitted]
+
+
+def coalesce(packets: list[Packet], rng: Random) -> list[Packet]:
+    """Joins some consecutive segments, as receive offload does. impaired() truncates those that exceed the MSS."""
+    result = packets[:1]
+    for packet in packets[1:]:
+        last = result[-1]
+        follows = last.side == packet.side and last.offset + len(last.payload) == packet.offset
+        if follows and last.payload and packet.payload and rng.random() < 0.1:
+            result[-1] = replace(last, payload=last.payload + packet.payload)
+        else:
+            result.append(packet)
+    return result
+
+
 # In the order in which they are applied.
 IMPAIRMENTS: dict[str, Callable[[list[Packet], Random], list[Packet]]] = {
     "resegment": resegment,
@@ -194,6 +219,8 @@ IMPAIRMENTS: dict[str, Callable[[list[Packet], Random], list[Packet]]] = {
     "late_broker": functools.partial(skew, side=SERVER),
     "skew": skew,
     "drops": drop,
+    "nearby_gaps": nearby_gaps,
+    "snaplen": coalesce,
 }
 ALL = "resegment+retransmit+overlap+duplicate+reorder+reorder_start+skew+wrap"
 
@@ -202,7 +229,7 @@ def impaired(traffic: str, impairments: str, seed: int) -> Capture:
     """`impairments` joins names with "+": those in IMPAIRMENTS, "wrap" for wrapping sequence numbers, and "all"."""
     names = set(impairments.replace("all", ALL).split("+"))
     assert names <= {*IMPAIRMENTS, "wrap"}, names
-    capture = Capture()
+    capture = Capture(snaplen=HEADERS + MSS) if "snaplen" in names else Capture()
     for connection in splitter.connections(original(traffic), [PORT]):
         rng, packets = Random(f"{traffic} {seed} {connection.stream}"), _packets(connection)
         writer = Connection(capture, connection.client[1], PORT, connection.client[0], connection.server[0])

@@ -43,7 +43,7 @@ def contents(path: Path, original: Path | None = None) -> Contents:
             source, target = ends if pdu.direction == REQUEST else reversed(ends)
             start, end = pdu.offset, pdu.offset + 4 + pdu.length
             pieces = [p for p in captured[connection.client].sides[source].pieces if p.start < end and p.end > start]
-            size = sum(min(piece.end, end) - max(piece.start, start) for piece in pieces)
+            size = sum(max(min(piece.captured_end, end) - max(piece.start, start), 0) for piece in pieces)
             message = Message(source[1], target[1], pdu.correlation_id, pdu.length)
             (found.complete if size == end - start else found.incomplete)[message] += 1
             found.frames[message] += [piece.frame for piece in pieces]
@@ -57,18 +57,21 @@ def compare(tshark: Tshark, path: Path, expected: Contents, options: Sequence[st
     An incomplete message may appear once, if it is marked as truncated.
     """
     header = ["frame.number", "tcp.srcport", "tcp.dstport"]
-    names = [*header, "kafka.correlation_id", "kafka.len", "kafka.truncated", *ERRORS]
+    names = [*header, "kafka.correlation_id", "kafka.len", "kafka.truncated", "kafka.undecoded", *ERRORS]
     decoded: dict[Message, list[int]] = defaultdict(list)
     wrong = []
     for row in tshark.fields(path, names, options):
         frame, source, target = (int(row[name][0]) for name in header)
         pairs = zip_longest(map(int, row["kafka.correlation_id"]), map(int, row["kafka.len"]))
         messages = [Message(source, target, *pair) for pair in pairs]
+        # The snapshot length can end a packet inside a header, before its correlation ID or even its length.
+        cut_headers = len(row["kafka.len"]) - len(row["kafka.correlation_id"])
+        messages = messages[: len(messages) - cut_headers]
         for message in messages:
             decoded[message].append(frame)
         wrong += [f"{name} in frame {frame}" for name in ERRORS if row[name]]
         incomplete = sum(message in expected.incomplete for message in messages)
-        if incomplete != len(row["kafka.truncated"]):
+        if not 0 <= len(row["kafka.truncated"]) - incomplete <= cut_headers + len(row["kafka.undecoded"]):
             wrong.append(f"{incomplete} incomplete but {len(row['kafka.truncated'])} truncated in frame {frame}")
     counts = Counter({message: len(frames) for message, frames in decoded.items()})
     extra = counts - expected.complete - expected.incomplete

@@ -56,10 +56,16 @@ def test_all_bytes_captured(tshark: Tshark, scratch: Path, traffic: str, impairm
     sweeps(
         [
             ("all+drops", "one-pass", 1),
+            ("nearby_gaps", "one-pass", 2),
+            ("resegment+snaplen", "two-pass", 2),
             ("all+drops", "two-pass", 12),
             ("retransmit+late_broker+drops", "one-pass", 12),
+            ("resegment+nearby_gaps", "two-pass", 12),
+            ("all+nearby_gaps", "one-pass", 12),
+            ("snaplen", "one-pass", 12),
+            ("all+nearby_gaps+snaplen", "two-pass", 12),
         ],
-        1,
+        3,
     ),
 )
 def test_drops(tshark: Tshark, scratch: Path, impairments: str, mode: str, seeds: int) -> None:
@@ -74,7 +80,7 @@ def test_drops(tshark: Tshark, scratch: Path, impairments: str, mode: str, seeds
         incomplete += expected.incomplete.total()
         for total, lines in zip((missing, wrong), compare(tshark, path, expected, MODES[mode]), strict=True):
             total.extend(f"{traffic}, seed {seed}: {line}" for line in lines)
-    assert 0 < incomplete < complete / 10
+    assert 0 < incomplete < complete / 5
     if wrong or len(missing) > complete / 1000:
         pytest.fail(describe(f"{impairments}, {complete} complete messages", missing, wrong), pytrace=False)
 

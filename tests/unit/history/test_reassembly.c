@@ -89,8 +89,8 @@ static void test_pool_discards_the_oldest_bytes(void **state)
     add(&model, 0, 1500);
     add(&model, 1, 1500);
     assert_int_equal(g_hash_table_size(model.decoded), 1);
-    assert_true(kafka_stream_has_overflowed(idle));
-    assert_false(kafka_stream_has_overflowed(model.stream));
+    assert_true(model_has_discarded(idle, 0, 3000));
+    assert_false(model_has_discarded(model.stream, 0, 3000));
     model_free(&model);
 }
 
@@ -103,7 +103,7 @@ static void test_bytes_after_a_gap_are_limited(void **state)
         add(&model, i, 60000);
     }
     assert_true(kafka_stream_pool_size(model.pool) <= KAFKA_STREAM_WINDOW + 120000);
-    assert_true(kafka_stream_has_overflowed(model.stream));
+    assert_true(model_has_discarded(model.stream, 60000, 60000));
     model_free(&model);
 }
 
@@ -114,14 +114,15 @@ static void test_first_of_too_many_gaps_is_given_up(void **state)
 
     (void)state;
     for (uint32_t i = 0; i < count; i += 2) {
-        assert_false(kafka_stream_has_overflowed(model.stream));
+        assert_false(model_has_discarded(model.stream, 0, count * 10));
         add(&model, i, 10);
     }
     for (uint32_t i = 0; i < count; i++) {
         add(&model, i, 10);
     }
     assert_int_equal(g_hash_table_size(model.decoded), count - 1);
-    assert_true(kafka_stream_has_overflowed(model.stream));
+    assert_true(model_has_discarded(model.stream, 10, 10));
+    assert_false(model_has_discarded(model.stream, 20, count * 10));
     model_free(&model);
 }
 

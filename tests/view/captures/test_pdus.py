@@ -10,6 +10,7 @@ from tests.view.captures.sample import View
 def test_all_shown(view: View) -> None:
     incomplete = {pdu.frame for pdu in view.expected if not pdu.complete or pdu.kind in ("bad length", "foreign")}
     incomplete |= {pdu.first_frame for pdu in view.expected if not pdu.complete}
+    incomplete |= {frame for pdu in view.expected if pdu.truncated for frame in range(pdu.first_frame, pdu.frame)}
     missing, unexpected = [], []
     expected = expected_by_frame(view)
     for frame in sorted(expected.keys() | view.shown.keys()):
@@ -24,15 +25,14 @@ def test_all_shown(view: View) -> None:
 
 
 def test_truncated_pdus_are_shown(view: View) -> None:
-    """A PDU truncated by the snapshot length is shown with its captured header or as a continuation."""
+    """A PDU truncated by the snapshot length is shown with its captured header."""
     missing = []
     for pdu in view.expected:
         if not pdu.truncated or pdu.kind != "message" or len(pdu.data) < 8:
             continue
         candidates = [s for frame in range(pdu.first_frame, pdu.frame + 1) for s in view.shown.get(frame, [])]
-        # If the first segment is intact, TCP holds it for a reassembly that fails on the next, truncated segment.
         want = pdu.length, pdu.correlation_id
-        if not any((s.length, s.correlation_id) == want or not s.is_message for s in candidates):
+        if not any((s.length, s.correlation_id) == want for s in candidates):
             missing.append((pdu.first_frame, pdu.frame, header(pdu)))
     assert missing == []
 
