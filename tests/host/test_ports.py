@@ -5,12 +5,13 @@ from pathlib import Path
 
 import pytest
 
+from tests.common.cases import case
 from tests.common.dissection import dissect
 from tests.common.manifest import capture
 from tests.common.marks import PASSES
 from tests.common.messages import heartbeat_request, heartbeat_response
 from tests.common.pcap_writer import Capture, Connection
-from tests.common.tshark import Tshark, plugin_dir
+from tests.common.tshark import REPO, Tshark, plugin_dir
 
 # A field that the built-in dissector does not have.
 PLUGIN_FIELD = "kafka.header_version"
@@ -196,3 +197,15 @@ def test_kafka_port_on_client_side(tshark: Tshark, scratch: Path) -> None:
     connection.response(heartbeat_response(1))
     dissection = dissect(tshark, pcap, scratch, ["-o", "kafka.tcp.ports:39092"])
     assert [pdu.direction for pdu in dissection.pdus] == ["request", "response"]
+
+
+@PASSES
+def test_chained_lua_dissector(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
+    """The script in the migration guide wraps the plugin, and reassembly still works."""
+    guide = (REPO / "docs" / "filters.md").read_text(encoding="utf-8")
+    script = scratch / "chained.lua"
+    script.write_text(guide.partition("```lua\n")[2].partition("```")[0])
+    path, names = case("framing/three-segments"), ["kafka.correlation_id", "kafka.request_frame", "kafka.message_value"]
+    options = [*passes, "-X", f"lua_script:{script}"]
+    assert tshark.fields(path, names, options) == tshark.fields(path, names, passes)
+    assert len(tshark.read(path, [*options, "-Y", "extras && kafka"]).text.splitlines()) >= 7

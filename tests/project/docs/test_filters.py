@@ -68,4 +68,5 @@ def test_names_exist() -> None:
     )
     known |= {"kafka.tcp.ports", "kafka.topic_ids", "kafka.so"}  # two unlisted preferences and the plugin file
     known |= {"kafka.payload_rules", "kafka.fields"}  # tshark does not list preference tables
+    known.add("kafka.plugin")  # the name of the dissector
     assert {page.name: sorted(names(page) - known) for page in PAGES} == {page.name: [] for page in PAGES}
