@@ -418,6 +418,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
     total->messages += tracked->messages;
     total->reopened += tracked->reopened;
     total->truncated += tracked->truncated;
+    total->has_exported_pdus |= tracked->has_exported_pdus;
     total->is_unsorted |= tracked->is_unsorted;
     total->relay = tracked->relay.messages > total->relay.messages ? tracked->relay : total->relay;
     total->tunnel_count = kafka_tunnel_list_unread(all, total->tunnel_ports);

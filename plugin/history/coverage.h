@@ -80,8 +80,9 @@ struct kafka_coverage {
     uint64_t reopened;      /* losses in the overlap, which count again unless a later segment fills them */
     uint32_t overlap_frame; /* the last one of the previous chunk, or 0 */
     bool follows_overlap;
-    bool is_unsorted; /* a request follows its response in the file, although it has the earlier timestamp */
-    bool is_redacted; /* keys cannot decrypt what was omitted */
+    bool has_exported_pdus; /* among KAFKA_OMITTED_UNCHECKED */
+    bool is_unsorted;       /* a request follows its response in the file, although it has the earlier timestamp */
+    bool is_redacted;       /* keys cannot decrypt what was omitted */
 };
 
 /* A stretch of a stream as framed by the dissector. */

@@ -33,13 +33,19 @@ void kafka_tcp_fields_handoff(void)
     register_init_routine(find_fields);
 }
 
+bool kafka_wants_tcp_field(enum kafka_tcp_field field)
+{
+    const header_field_info *info = fields[field].info;
+
+    return info != NULL && (fields[field].is_printed || kafka_field_is_referenced(info));
+}
+
 void kafka_add_tcp_field(proto_tree *tree, const packet_info *pinfo, enum kafka_tcp_field field, tvbuff_t *tvb,
                          uint32_t value)
 {
     const header_field_info *info = fields[field].info;
-    bool is_requested = info != NULL && (fields[field].is_printed || kafka_field_is_referenced(info));
 
-    if (tree == NULL || !is_requested || kafka_tcp_count_layers(pinfo) == 0) {
+    if (tree == NULL || !kafka_wants_tcp_field(field) || kafka_tcp_count_layers(pinfo) == 0) {
         return;
     }
     proto_tree *parent = kafka_tree_last_subtree(tree);

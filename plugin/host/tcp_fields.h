@@ -22,8 +22,11 @@ enum kafka_tcp_field {
 /* Call once, during handoff. */
 void kafka_tcp_fields_handoff(void);
 
+/* Returns whether a filter, column, script or -e option names the field. */
+bool kafka_wants_tcp_field(enum kafka_tcp_field field);
+
 /*
- * Adds a field that covers all of `tvb`, if a filter, column, script or -e option names it. `value` is ignored unless
+ * Adds a field that covers all of `tvb`, if it is wanted. `value` is ignored unless
  * the field is a number. `tree` is the packet's top-level tree, or NULL. Does nothing in a packet without a TCP header.
  */
 void kafka_add_tcp_field(proto_tree *tree, const packet_info *pinfo, enum kafka_tcp_field field, tvbuff_t *tvb,

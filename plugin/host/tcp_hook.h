@@ -26,6 +26,9 @@ void kafka_tcp_hook_on_first_payload(kafka_first_payload_cb *callback);
 /* Sets the function to call in the first pass after TCP and its subdissectors have seen a segment. */
 void kafka_tcp_hook_on_dissected(void (*callback)(packet_info *pinfo));
 
+/* Sets the function to call in every pass when a segment is finished, even by an exception. It must not throw. */
+void kafka_tcp_hook_on_finished(void (*callback)(packet_info *pinfo));
+
 typedef void kafka_segment_cb(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
 
 /* Sets the function that receives, in every pass, each payload that TCP did not pass to the plugin. */
@@ -33,6 +36,9 @@ void kafka_tcp_hook_on_withheld(kafka_segment_cb *callback);
 
 /* Records whether the plugin has read the current payload. If not, the payload is handled as withheld. */
 void kafka_tcp_hook_set_delivered(bool is_delivered);
+
+/* Returns whether `tvb` is the current segment's whole payload. */
+bool kafka_tcp_hook_is_payload(tvbuff_t *tvb, const packet_info *pinfo);
 
 /* Returns whether the current payload is being handled as withheld. */
 bool kafka_tcp_hook_is_withheld(const packet_info *pinfo);

@@ -3,7 +3,7 @@
  * Follows the sequence and acknowledgment numbers of each flow (one direction of a connection), and infers:
  * - Port reuse: a SYN with a new sequence number or after a FIN begins a new connection. If the capture lacks that SYN,
  *   so does a segment whose numbers cannot belong to the previous connection.
- * - An ignored RST: both sides exchange new data MIN_SURVIVAL or more after it.
+ * - An ignored RST: both sides exchange new data MIN_SURVIVAL or more after it. An ignored FIN: data continues there.
  * - The client: the side that sends the SYN, or else the first TLS handshake record or Kafka request.
  * - Network loss: the first unacknowledged byte is retransmitted after MIN_LOSS_TIME or more, with the window open.
  * - A late ACK: a burst is acknowledged after KAFKA_TCP_LATE_ACK or more, without a loss or a zero window.
@@ -27,6 +27,9 @@
 
 /* A sequence number this far from those of a flow exceeds common windows, so reordering does not explain it. */
 #define MAX_SEQUENCE_DISTANCE (INT64_C(64) * 1024 * 1024)
+
+/* The same after an RST. This allows for one dropped packet, and is less than Linux adds when it reuses ports. */
+#define MAX_DISTANCE_AFTER_RESET 65535
 
 /* Packets that were in flight when a connection was reset have arrived after this time. */
 #define MIN_SURVIVAL (1000 * KAFKA_MILLISECOND)
@@ -122,29 +125,25 @@ static int64_t distance_from(const struct kafka_tcp_flow *flow, uint32_t sequenc
     return offset - CLAMP(offset, -1, flow->sent.end + 1);
 }
 
-/* Returns whether the flow has sent an RST, and the packets that were then in flight have arrived by `now`. */
-static bool has_old_reset(const struct kafka_tcp_flow *flow, const nstime_t *now)
-{
-    return flow->rst.frame != 0 && kafka_time_between(&flow->rst.time, now) >= MIN_SURVIVAL;
-}
-
-/* Returns whether a sequence number is too far from those of the flow, given what the flow can still have sent. */
-static bool is_out_of_range(const struct kafka_tcp_flow *flow, uint32_t sequence, const nstime_t *now)
+/* Returns whether a sequence number is too far from those of the flow. Less is tolerated once the flow has ended. */
+static bool is_out_of_range(const struct kafka_tcp_flow *flow, uint32_t sequence)
 {
     int64_t distance = distance_from(flow, sequence);
-    bool has_ended = flow->fin.frame != 0 || has_old_reset(flow, now) || has_old_reset(kafka_tcp_peer(flow), now);
-    bool has_known_limit = has_ended && (distance > 0 || flow->syn.frame != 0);
+    bool is_reset = flow->rst.frame != 0 || kafka_tcp_peer(flow)->rst.frame != 0;
+    bool may_predate_capture = distance < 0 && flow->syn.frame == 0;
 
-    return ABS(distance) > (has_known_limit ? 0 : MAX_SEQUENCE_DISTANCE);
+    if (flow->fin.frame != 0 && !may_predate_capture) {
+        return distance != 0;
+    }
+    if (is_reset && !may_predate_capture) {
+        return ABS(distance) > MAX_DISTANCE_AFTER_RESET;
+    }
+    return ABS(distance) > MAX_SEQUENCE_DISTANCE;
 }
 
-/* Returns how many of the segment's sequence and acknowledgment numbers are out of range for the flow's connection. */
-static int count_out_of_range(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+static bool is_ack_out_of_range(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
-    bool has_ack = (segment->flags & KAFKA_TCP_ACK) != 0;
-
-    return is_out_of_range(flow, segment->sequence, &segment->at.time) +
-           (has_ack && is_out_of_range(kafka_tcp_peer(flow), segment->acknowledgment, &segment->at.time));
+    return (segment->flags & KAFKA_TCP_ACK) != 0 && is_out_of_range(kafka_tcp_peer(flow), segment->acknowledgment);
 }
 
 /* Returns whether the segment belongs to another connection between the same endpoints. */
@@ -160,7 +159,8 @@ static bool reuses_ports(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
     int64_t distance = distance_from(flow, segment->sequence);
     bool precedes_start = segment->length > 0 && distance < -MAX_SEQUENCE_DISTANCE;
     bool follows_fin = flow->fin.frame != 0 && distance > 0;
-    return precedes_start || follows_fin || count_out_of_range(flow, segment) == 2;
+    bool both_jump = is_out_of_range(flow, segment->sequence) && is_ack_out_of_range(flow, segment);
+    return precedes_start || follows_fin || both_jump;
 }
 
 int kafka_tcp_client_score(const struct kafka_tcp_flow *flow)
@@ -330,7 +330,8 @@ static struct kafka_tcp_flow *find_replaced(const struct kafka_tcp *current, con
         return NULL;
     }
     struct kafka_tcp_flow *flow = select_flow(current->replaced, &segment->source, &segment->destination);
-    return flow->has_origin && count_out_of_range(flow, segment) == 0 ? flow : NULL;
+    bool fits = flow->has_origin && !is_out_of_range(flow, segment->sequence) && !is_ack_out_of_range(flow, segment);
+    return fits ? flow : NULL;
 }
 
 static struct kafka_tcp_flow *ensure_flow(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
@@ -342,8 +343,12 @@ static struct kafka_tcp_flow *ensure_flow(struct kafka_tcp_connections *all, con
     }
     const struct kafka_endpoint key[2] = {segment->source, segment->destination};
     struct kafka_tcp_flow *flow = current != NULL ? find_replaced(current->tcp, segment) : NULL;
-    flow = flow != NULL ? flow : find_redirected(all, segment);
-    flow = flow != NULL ? flow : add_connection(all, segment);
+    if (flow == NULL) {
+        flow = find_redirected(all, segment);
+    }
+    if (flow == NULL) {
+        flow = add_connection(all, segment);
+    }
     if (current != NULL) {
         flow->tcp->replaced = current->tcp;
     }
@@ -864,27 +869,11 @@ static void track_drops(const struct kafka_tcp_flow *flow, const struct kafka_tc
     }
 }
 
-/*
- * Forgets the flow's RST if it acknowledges data that the peer has sent long afterwards. The peer has ignored the RST,
- * as it does if a middlebox forges one with the wrong sequence number (RFC 5961, section 3.2).
- */
-static void track_survival(struct kafka_tcp_flow *flow, int64_t acknowledged)
-{
-    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
-    bool acknowledges_latest = acknowledged > peer->acknowledged && acknowledged >= peer->reached;
-
-    if (acknowledges_latest && peer->last_payload.frame != 0 && has_old_reset(flow, &peer->last_payload.time)) {
-        flow->rst = (struct kafka_frame_time){0};
-        flow->tcp->is_end_published = false;
-    }
-}
-
 static void track_acknowledgment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
     int64_t acknowledged = offset_of(peer, segment->acknowledgment);
 
-    track_survival(flow, acknowledged);
     track_delivery(peer, segment, acknowledged);
     stop_round_trip(peer, segment, acknowledged);
     if (acknowledged > peer->acknowledged && peer->acknowledged < peer->reached &&
@@ -936,6 +925,41 @@ static void track_interruption(const struct kafka_tcp_flow *flow, const struct k
         (segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_ACK)) == KAFKA_TCP_SYN && is_syn_retry(flow, segment);
 }
 
+/*
+ * Returns whether the segment acknowledges data that the peer sent long after the flow's RST. The peer has then ignored
+ * the RST, as it does if a middlebox forges one with the wrong sequence number (RFC 5961, section 3.2).
+ */
+static bool disproves_reset(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    if (flow->rst.frame == 0 || peer->last_payload.frame == 0 || (segment->flags & KAFKA_TCP_ACK) == 0) {
+        return false;
+    }
+    int64_t acknowledged = kafka_tcp_offset(peer, segment->acknowledgment);
+    bool acknowledges_latest = acknowledged > peer->acknowledged && acknowledged >= peer->reached;
+    return acknowledges_latest && kafka_time_between(&flow->rst.time, &peer->last_payload.time) >= MIN_SURVIVAL;
+}
+
+/* Returns whether the segment has data right after the flow's FIN. A single byte may be a keep-alive. */
+static bool disproves_fin(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    return flow->fin.frame != 0 && segment->length > 1 && kafka_tcp_offset(flow, segment->sequence) >= flow->sent.end;
+}
+
+/* Forgets an RST or a FIN that has not ended the flow. */
+static void track_survival(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    if (disproves_reset(flow, segment)) {
+        flow->rst = (struct kafka_frame_time){0};
+        flow->tcp->is_end_published = false;
+    }
+    if (disproves_fin(flow, segment)) {
+        flow->fin = (struct kafka_frame_time){0};
+        flow->tcp->is_end_published = false;
+    }
+}
+
 struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_flow *flow = ensure_flow(all, segment);
@@ -953,6 +977,7 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
         set_once(&flow->rst, segment);
         return flow;
     }
+    track_survival(flow, segment);
     track_sequence(flow, segment);
     if ((segment->flags & KAFKA_TCP_ACK) != 0) {
         track_acknowledgment(flow, segment);

@@ -222,6 +222,9 @@ static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct
         warning.remedy = "use {option} and compare, because it drops everything after a missing or truncated segment";
     } else if (kind == KAFKA_OMITTED_EARLY && coverage->is_unsorted) {
         warning.remedy = "sort the capture by time with reordercap";
+    } else if (kind == KAFKA_OMITTED_UNCHECKED && coverage->has_exported_pdus) {
+        warning.problem = "not checked for packet loss because exported PDUs have no TCP header";
+        warning.remedy = "read the original capture";
     } else if (kind == KAFKA_OMITTED_ONLY_IN_COPY) {
         warning.filter = leg_filter(scope, coverage);
     } else if (kind == KAFKA_OMITTED_OTHER_DISSECTOR) {

@@ -144,11 +144,8 @@ static void append_foreign_info(tvbuff_t *tvb, packet_info *pinfo)
     }
 }
 
-int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+static int dissect_payload(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, struct tcpinfo *data)
 {
-    if (kafka_is_inside_record()) {
-        return call_data_dissector(tvb, pinfo, tree);
-    }
     kafka_tcp_hook_set_delivered(true);
     /* An ICMP error only quotes the start of an earlier packet. */
     if (pinfo->flags.in_error_pkt) {
@@ -176,6 +173,20 @@ int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void 
     return consumed;
 }
 
+int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
+{
+    if (kafka_is_inside_record()) {
+        return call_data_dissector(tvb, pinfo, tree);
+    }
+    if (data != NULL || !kafka_tcp_hook_is_payload(tvb, pinfo)) {
+        return dissect_payload(tvb, pinfo, tree, data);
+    }
+    /* A Lua dissector that wraps this one passes on neither TCP's data nor its permission to reassemble. */
+    struct tcpinfo info = {.nxtseq = tvb_reported_length(tvb)};
+    pinfo->can_desegment = pinfo->saved_can_desegment;
+    return dissect_payload(tvb, pinfo, tree, &info);
+}
+
 void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     const struct kafka_request_start *start =
@@ -186,7 +197,6 @@ void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
         kafka_tap_request_start(pinfo, start);
     }
     kafka_findings_show(tvb, pinfo, tree);
-    kafka_export_end_segment(pinfo);
 }
 
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data _U_)
@@ -195,6 +205,9 @@ int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
         return call_data_dissector(tvb, pinfo, tree);
     }
     int consumed = dissect(tvb, pinfo, tree, NULL);
+    if (consumed > 0) {
+        kafka_export_claim_decrypted(pinfo);
+    }
     kafka_limit_layers(pinfo);
     return consumed;
 }
@@ -219,7 +232,8 @@ int kafka_dissect_exported(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
     call.segment_sequence = message.sequence;
     call.to_broker = message.to_broker;
     call.direction = &call.connection->directions[call.to_broker ? 1 : 0];
-    if (call.captured < KAFKA_LENGTH_SIZE || !kafka_is_possible_length(&call, (int32_t)kafka_load32(call.data))) {
+    bool has_length = call.captured >= KAFKA_LENGTH_SIZE;
+    if (!has_length || !kafka_is_possible_length(&call, (int32_t)kafka_load32(call.data))) {
         return call_data_dissector(message.tvb, pinfo, tree);
     }
     (void)dissect_in_order(&call);

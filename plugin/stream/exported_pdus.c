@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Each exported packet has the usual tags for its endpoints, and TCP's tag with its sequence numbers. At layer 7, the
- * other members of that tag hold what a reader cannot derive without the TCP headers:
+ * Each exported packet has the usual tags for its endpoints, and TCP's tag with its sequence numbers. At layer 7, that
+ * tag holds what a reader cannot derive without the TCP headers:
+ * - the sequence number is that of the message's first byte, also in its later packets;
  * - the acknowledgment number identifies the connection, because ports are reused;
  * - PSH marks the last packet of a message;
  * - URG marks a packet from the client.
@@ -43,21 +44,6 @@ static const char *stream_dissector;
 
 static reassembly_table parts;
 static wmem_map_t *connections; /* int64_t identity → struct kafka_connection */
-
-static void on_new_capture(void)
-{
-    connections = wmem_map_new(wmem_file_scope(), kafka_int64_hash, g_int64_equal);
-}
-
-void kafka_exported_pdus_handoff(dissector_handle_t tcp, dissector_handle_t stream)
-{
-    layer_4_tap = find_tap_id(EXPORT_PDU_TAP_NAME_LAYER_4);
-    layer_7_tap = find_tap_id(EXPORT_PDU_TAP_NAME_LAYER_7);
-    tcp_dissector = dissector_handle_get_dissector_name(tcp);
-    stream_dissector = dissector_handle_get_dissector_name(stream);
-    reassembly_table_register(&parts, &addresses_ports_reassembly_table_functions);
-    register_init_routine(on_new_capture);
-}
 
 static int tcp_info_size(packet_info *pinfo _U_, void *info _U_)
 {
@@ -102,19 +88,21 @@ static exp_pdu_data_t *new_packet(packet_info *pinfo, const char *dissector, tvb
 }
 
 /* Appends the packets of a message to an array of exp_pdu_data_t. `info` describes its first byte. */
-static void add_packets(wmem_array_t *packets, packet_info *pinfo, const char *dissector, tvbuff_t *message,
+static void add_packets(wmem_array_t *packets, packet_info *pinfo, bool is_layer_4, tvbuff_t *message,
                         struct tcpinfo info)
 {
     unsigned captured = tvb_captured_length(message);
+    const char *dissector = is_layer_4 ? tcp_dissector : KAFKA_EXPORTED_DISSECTOR;
+    uint32_t start = info.seq;
 
     for (unsigned offset = 0; offset < captured; offset += PART_SIZE) {
         bool is_last = captured - offset <= PART_SIZE;
         tvbuff_t *part = is_last ? tvb_new_subset_remaining(message, (int)offset)
                                  : tvb_new_subset_length(message, (int)offset, PART_SIZE);
-        info.nxtseq = info.seq + tvb_reported_length(part);
+        info.seq = is_layer_4 ? start + offset : start;
+        info.nxtseq = start + offset + tvb_reported_length(part);
         info.flags |= is_last ? LAST_PART : 0;
         wmem_array_append(packets, new_packet(pinfo, dissector, part, info), 1);
-        info.seq = info.nxtseq;
     }
 }
 
@@ -132,26 +120,33 @@ static void export_at_layer_4(const struct kafka_call *call, tvbuff_t *message, 
     /* The numbers must match those of TCP's packets, which may be relative. */
     uint32_t base = kafka_tcp_absolute_sequence(call->connection, call->pinfo, 0);
 
-    add_packets(packets, call->pinfo, tcp_dissector, message, (struct tcpinfo){.seq = pdu->sequence - base});
+    add_packets(packets, call->pinfo, true, message, (struct tcpinfo){.seq = pdu->sequence - base});
     queue_packets(layer_4_tap, call->pinfo, packets, 0);
 }
 
-static void export_at_layer_7(const struct kafka_call *call, tvbuff_t *message, const struct kafka_pdu *pdu)
+/* Returns the packets that wait for the end of the segment. Their array exists once Kafka data has been decrypted. */
+static wmem_array_t *ensure_waiting(packet_info *pinfo)
 {
-    packet_info *pinfo = call->pinfo;
     wmem_array_t *waiting = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_EXPORTS);
-    const struct tcpinfo info = {
-        .seq = pdu->sequence, .lastackseq = call->connection->first_frame, .flags = call->to_broker ? FROM_CLIENT : 0};
-    uint32_t end;
 
     if (waiting == NULL) {
         waiting = wmem_array_new(pinfo->pool, sizeof(exp_pdu_data_t));
         p_add_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_EXPORTS, waiting);
     }
-    add_packets(waiting, pinfo, KAFKA_EXPORTED_DISSECTOR, message, info);
-    /* Only decrypted messages wait, and only if there is a segment to end. */
-    if (call->has_sequence || !kafka_tcp_hook_payload_end(pinfo, &end)) {
-        kafka_export_end_segment(pinfo);
+    return waiting;
+}
+
+static void export_at_layer_7(const struct kafka_call *call, tvbuff_t *message, const struct kafka_pdu *pdu)
+{
+    packet_info *pinfo = call->pinfo;
+    wmem_array_t *packets =
+        call->has_sequence ? wmem_array_new(pinfo->pool, sizeof(exp_pdu_data_t)) : ensure_waiting(pinfo);
+    const struct tcpinfo info = {
+        .seq = pdu->sequence, .lastackseq = call->connection->first_frame, .flags = call->to_broker ? FROM_CLIENT : 0};
+
+    add_packets(packets, pinfo, false, message, info);
+    if (call->has_sequence) {
+        queue_packets(layer_7_tap, pinfo, packets, 0);
     }
 }
 
@@ -184,13 +179,15 @@ static bool names_dissector(const exp_pdu_data_t *packet, const char *name)
 }
 
 /* A queued packet cannot be withdrawn, so each of those from TLS is overwritten with a message, or else emptied. */
-void kafka_export_end_segment(packet_info *pinfo)
+static void replace_tls_packets(packet_info *pinfo)
 {
-    if (!have_tap_listener(layer_7_tap)) {
+    wmem_array_t *waiting =
+        have_tap_listener(layer_7_tap) ? p_get_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_EXPORTS) : NULL;
+
+    if (waiting == NULL) {
         return;
     }
-    wmem_array_t *waiting = p_get_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_EXPORTS);
-    unsigned count = waiting != NULL ? wmem_array_get_count(waiting) : 0;
+    unsigned count = wmem_array_get_count(waiting);
     unsigned next = 0;
     exp_pdu_data_t *queued;
 
@@ -205,9 +202,21 @@ void kafka_export_end_segment(packet_info *pinfo)
             *queued = *new_packet(pinfo, KAFKA_EXPORTED_DISSECTOR, empty, (struct tcpinfo){0});
         }
     }
-    if (waiting != NULL) {
-        queue_packets(layer_7_tap, pinfo, waiting, next);
-        p_remove_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_EXPORTS);
+    queue_packets(layer_7_tap, pinfo, waiting, next);
+    p_remove_proto_data(pinfo->pool, pinfo, proto_kafka, KAFKA_KEY_EXPORTS);
+}
+
+void kafka_export_claim_decrypted(packet_info *pinfo)
+{
+    uint32_t end;
+
+    if (!have_tap_listener(layer_7_tap)) {
+        return;
+    }
+    (void)ensure_waiting(pinfo);
+    /* If the plugin does not see the segment, as with a Decode As rule for TCP, it will not see its end either. */
+    if (!kafka_tcp_hook_payload_end(pinfo, &end)) {
+        replace_tls_packets(pinfo);
     }
 }
 
@@ -224,7 +233,7 @@ static struct kafka_connection *get_connection(uint32_t number, uint32_t client_
     return connection;
 }
 
-/* Returns the message that the packet completes, or NULL. */
+/* Returns the parts that the packet completes, or NULL. */
 static tvbuff_t *reassemble(tvbuff_t *part, packet_info *pinfo, const struct tcpinfo *info)
 {
     unsigned captured = tvb_captured_length(part);
@@ -234,8 +243,7 @@ static tvbuff_t *reassemble(tvbuff_t *part, packet_info *pinfo, const struct tcp
     if (captured == 0 || (!is_last && captured != PART_SIZE)) {
         return NULL;
     }
-    const fragment_head *head =
-        fragment_add_seq_next(&parts, part, 0, pinfo, info->lastackseq, NULL, captured, !is_last);
+    const fragment_head *head = fragment_add_seq_next(&parts, part, 0, pinfo, info->seq, NULL, captured, !is_last);
     if (head == NULL || !is_last) {
         return NULL;
     }
@@ -253,12 +261,29 @@ static tvbuff_t *reassemble(tvbuff_t *part, packet_info *pinfo, const struct tcp
 struct kafka_exported_message kafka_read_exported(tvbuff_t *tvb, packet_info *pinfo, const void *data)
 {
     const struct tcpinfo *info = data;
-    struct kafka_exported_message message = {.to_broker = (info->flags & FROM_CLIENT) != 0};
+    struct kafka_exported_message message = {.to_broker = (info->flags & FROM_CLIENT) != 0, .sequence = info->seq};
+    tvbuff_t *joined = reassemble(tvb, pinfo, info);
 
-    message.tvb = reassemble(tvb, pinfo, info);
-    if (message.tvb != NULL) {
-        message.sequence = info->nxtseq - tvb_reported_length(message.tvb);
+    /* The size differs if a part has been removed from the file. */
+    if (joined != NULL && tvb_reported_length(joined) == info->nxtseq - info->seq) {
+        message.tvb = joined;
         message.connection = get_connection(info->lastackseq, message.to_broker ? pinfo->srcport : pinfo->destport);
     }
     return message;
+}
+
+static void on_new_capture(void)
+{
+    connections = wmem_map_new(wmem_file_scope(), kafka_int64_hash, g_int64_equal);
+}
+
+void kafka_exported_pdus_handoff(dissector_handle_t tcp, dissector_handle_t stream)
+{
+    layer_4_tap = find_tap_id(EXPORT_PDU_TAP_NAME_LAYER_4);
+    layer_7_tap = find_tap_id(EXPORT_PDU_TAP_NAME_LAYER_7);
+    tcp_dissector = dissector_handle_get_dissector_name(tcp);
+    stream_dissector = dissector_handle_get_dissector_name(stream);
+    reassembly_table_register(&parts, &addresses_ports_reassembly_table_functions);
+    register_init_routine(on_new_capture);
+    kafka_tcp_hook_on_finished(replace_tls_packets);
 }

@@ -27,8 +27,9 @@ void kafka_exported_pdus_handoff(dissector_handle_t tcp, dissector_handle_t stre
  */
 void kafka_export_message(const struct kafka_call *call, size_t offset, const struct kafka_pdu *pdu, bool is_duplicate);
 
-/* Passes the messages of the current segment to the export at layer 7. Call after TCP and TLS have finished. */
-void kafka_export_end_segment(packet_info *pinfo);
+/* Makes the messages of the current segment replace the records that TLS exports. Call after accepting such a record.
+ */
+void kafka_export_claim_decrypted(packet_info *pinfo);
 
 /* A packet that was exported at layer 7. */
 struct kafka_exported_message {

@@ -17,6 +17,9 @@
  */
 #define PROTO_DATA_KEY hf_kafka_no_response
 
+/* Key of a conversation's tree of connections by first frame. It exists only if the conversation has had several. */
+#define SUCCESSION_KEY hf_kafka_len
+
 /* State of one frame during one pass. */
 struct frame_state {
     const struct kafka_connection *connection; /* connection of the most recently found PDU */
@@ -77,31 +80,32 @@ void kafka_frame_set_connection(packet_info *pinfo, struct kafka_connection *con
 }
 
 /*
- * Returns whether a segment belongs to another connection than the conversation's latest. TCP starts a new conversation
- * on reused ports only if the capture has the SYN.
+ * Assigns the conversation to the state of `tcp` from `frame` on, and returns that state. TCP starts a new conversation
+ * on reused ports only at a SYN, so one conversation can hold the segments of several connections.
  */
+static struct kafka_connection *switch_connection(conversation_t *conversation, struct kafka_connection *latest,
+                                                  const struct kafka_tcp *tcp, uint32_t frame)
+{
+    wmem_tree_t *succession = conversation_get_proto_data(conversation, SUCCESSION_KEY);
+    struct kafka_connection *next = tcp->connection != NULL ? tcp->connection : kafka_connection_new(latest->scope);
+
+    if (succession == NULL) {
+        succession = wmem_tree_new(latest->scope);
+        wmem_tree_insert32(succession, 0, latest);
+        conversation_add_proto_data(conversation, SUCCESSION_KEY, succession);
+    }
+    wmem_tree_insert32(succession, frame, next);
+    conversation_add_proto_data(conversation, PROTO_DATA_KEY, next);
+    return next;
+}
+
+/* Returns whether a segment of `tcp` belongs to another connection than `latest`, which may have no messages yet. */
 static bool is_other_connection(const struct kafka_connection *latest, const struct kafka_tcp *tcp)
 {
     if (latest->tcp != NULL) {
         return latest->tcp != tcp;
     }
-    return latest->port_users != NULL && tcp->connection != NULL;
-}
-
-/* Assigns the conversation to the state of `tcp` from `frame` on, and returns that state. */
-static struct kafka_connection *switch_connection(conversation_t *conversation, struct kafka_connection *latest,
-                                                  const struct kafka_tcp *tcp, uint32_t frame)
-{
-    struct kafka_connection *next = tcp->connection != NULL ? tcp->connection : kafka_connection_new(latest->scope);
-
-    if (latest->port_users == NULL) {
-        latest->port_users = wmem_tree_new(latest->scope);
-        wmem_tree_insert32(latest->port_users, 0, latest);
-    }
-    next->port_users = latest->port_users;
-    wmem_tree_insert32(next->port_users, frame, next);
-    conversation_add_proto_data(conversation, PROTO_DATA_KEY, next);
-    return next;
+    return tcp->replaced != NULL && tcp->connection != NULL;
 }
 
 struct kafka_connection *kafka_connection_get(packet_info *pinfo)
@@ -112,11 +116,12 @@ struct kafka_connection *kafka_connection_get(packet_info *pinfo)
         return chosen;
     }
     conversation_t *conversation = kafka_conversation_get(pinfo);
+    wmem_tree_t *succession = pinfo->fd->visited ? conversation_get_proto_data(conversation, SUCCESSION_KEY) : NULL;
+    if (succession != NULL) {
+        return wmem_tree_lookup32_le(succession, pinfo->num);
+    }
     struct kafka_connection *connection = conversation_get_proto_data(conversation, PROTO_DATA_KEY);
     const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
-    if (connection != NULL && connection->port_users != NULL && pinfo->fd->visited) {
-        return wmem_tree_lookup32_le(connection->port_users, pinfo->num);
-    }
     if (connection != NULL && flow != NULL && is_other_connection(connection, flow->tcp)) {
         return switch_connection(conversation, connection, flow->tcp, pinfo->num);
     }

@@ -200,12 +200,13 @@ def test_kafka_port_on_client_side(tshark: Tshark, scratch: Path) -> None:
 
 
 @PASSES
-def test_chained_lua_dissector(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
-    """The script in the migration guide wraps the plugin, and reassembly still works."""
+@pytest.mark.parametrize("name", ["three-segments", "retransmission", "two-gaps"])
+def test_chained_lua_dissector(tshark: Tshark, scratch: Path, name: str, passes: tuple[str, ...]) -> None:
+    """The script in the migration guide wraps the plugin, which still reassembles and recovers from gaps."""
     guide = (REPO / "docs" / "filters.md").read_text(encoding="utf-8")
     script = scratch / "chained.lua"
     script.write_text(guide.partition("```lua\n")[2].partition("```")[0])
-    path, names = case("framing/three-segments"), ["kafka.correlation_id", "kafka.request_frame", "kafka.message_value"]
+    path, names = case(f"framing/{name}"), ["kafka.correlation_id", "kafka.request_frame", "kafka.message_value"]
     options = [*passes, "-X", f"lua_script:{script}"]
     assert tshark.fields(path, names, options) == tshark.fields(path, names, passes)
     assert len(tshark.read(path, [*options, "-Y", "extras && kafka"]).text.splitlines()) >= 7

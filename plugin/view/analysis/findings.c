@@ -281,7 +281,8 @@ void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
         show_findings(tvb, pinfo, kafka_tree_for_note(tree), findings);
     }
     /* Encrypted or failing connections have findings but no messages. */
-    if (marks.overview != NULL && pinfo->num == (first_message_frame != 0 ? first_message_frame : marks.first_frame)) {
+    uint32_t overview_frame = first_message_frame != 0 ? first_message_frame : marks.first_frame;
+    if (marks.overview != NULL && pinfo->num == overview_frame && kafka_should_annotate(pinfo, marks.overview)) {
         show_overview(tvb, pinfo, kafka_tree_for_note(tree));
     }
     pinfo->current_proto = protocol;

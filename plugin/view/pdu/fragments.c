@@ -48,9 +48,14 @@ static bool has_room_for_fragment(const proto_tree *tree)
 static void add_tcp_fields(tvbuff_t *tvb, const packet_info *pinfo, proto_tree *tree,
                            const struct kafka_reassembled *message)
 {
+    uint32_t listed = kafka_wants_tcp_field(KAFKA_TCP_SEGMENT) ? message->fragment_count : 0;
+
     kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_SEGMENTS, tvb, 0);
-    for (uint32_t i = 0; i < message->fragment_count && has_room_for_fragment(tree); i++) {
-        kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_SEGMENT, tvb, message->fragments[i].at.frame);
+    for (uint32_t i = 0; i < listed && has_room_for_fragment(tree); i++) {
+        const struct kafka_fragment *fragment = &message->fragments[i];
+        uint32_t start = MIN(fragment->sequence - message->fragments[0].sequence, message->captured);
+        tvbuff_t *bytes = tvb_new_subset_length(tvb, (int)start, (int)fragment->length);
+        kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_SEGMENT, bytes, fragment->at.frame);
     }
     kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_SEGMENT_COUNT, tvb, message->fragment_count);
     kafka_add_tcp_field(tree, pinfo, KAFKA_TCP_REASSEMBLED_LENGTH, tvb, message->length);

@@ -16,13 +16,13 @@ from tests.common.messages import heartbeat_request, heartbeat_response, produce
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.records import Batch, Record
-from tests.common.tables import table
+from tests.common.tables import pick, table
 from tests.common.tls import encrypt_conversation
 from tests.common.translation import add_broker_leg, read_packets
 from tests.common.tshark import Tshark, scratch_dir
 
 LAYERS = pytest.mark.parametrize("layer", [4, 7])
-FIELDS = ["kafka.len", "kafka.correlation_id", "kafka.request_key", "kafka.response_key", "kafka.message_value"]
+FIELDS = ["kafka.correlation_id", "kafka.request_key", "kafka.response_key", "kafka.message_value", "kafka.truncated"]
 SAMPLES = [
     "go-franz-4.4-tls13-dsb",
     "hard-reorder",
@@ -39,13 +39,13 @@ def export(tshark: Tshark, path: Path, layer: int, options: Sequence[str] = ()) 
 
 
 def contents(tshark: Tshark, path: Path, options: Sequence[str] = ()) -> Counter[tuple[str, str]]:
-    rows = tshark.fields(path, [*FIELDS, "_ws.malformed"], options)
+    rows = tshark.fields(path, FIELDS, options)
     return Counter((name, value) for row in rows for name, values in row.items() for value in values)
 
 
 def record_counts(path: Path, options: Sequence[str] = ()) -> list[tuple]:
     rows = table(path, "topics", options, check_stderr=False)
-    return sorted((row["topic"], row["partition"], row["api"], str(row["client_id"]), row["records"]) for row in rows)
+    return sorted((pick(row, "topic", "partition", "api", "client_id", "records") for row in rows), key=str)
 
 
 @PASSES
@@ -65,12 +65,9 @@ def test_reordered_segments(tshark: Tshark, scratch: Path, order: tuple[int, ...
     connection = Connection(Capture()).open()
     connection.request(heartbeat_request(1))
     start, stream = connection.sent[CLIENT], produce_request(2, bytes(Batch([Record(value=b"v" * 800)])))
+    parts = [stream[:500], stream[500:], heartbeat_request(3), heartbeat_request(4)]
     for index in order:
-        part = heartbeat_request(3) if index == 2 else heartbeat_request(4) if index == 3 else b""
-        if part:
-            connection.segment(CLIENT, start + len(stream) + (index - 2) * len(part), part)
-        else:
-            connection.segment(CLIENT, start + index * 500, stream[index * 500 :][:500])
+        connection.segment(CLIENT, start + sum(map(len, parts[:index])), parts[index])
     path = connection.capture.write(scratch / "reordered.pcap")
     found = contents(tshark, export(tshark, path, layer, ["-o", f"tcp.relative_sequence_numbers:{relative}"]))
     assert found == contents(tshark, path)
@@ -129,6 +126,37 @@ def test_translated_connection_is_exported_once(tshark: Tshark, scratch: Path) -
     assert record_counts(export(tshark, both, 7)) == record_counts(original)
 
 
+@pytest.mark.parametrize("removed", [1, 2, 3])
+def test_part_removed_from_the_file(tshark: Tshark, scratch: Path, removed: int) -> None:
+    connection = Connection(Capture()).open()
+    connection.request(produce_request(1, bytes(Batch([Record(value=bytes(600_000))]))) + heartbeat_request(2), 60_000)
+    copy = export(tshark, connection.capture.write(scratch / "large.pcap"), 7)
+    tshark.read(copy, ["-Y", f"frame.number != {removed}", "-w", scratch / "edited.pcapng"])
+    assert contents(tshark, scratch / "edited.pcapng") == {
+        ("kafka.correlation_id", "2"): 1,
+        ("kafka.request_key", "12"): 1,
+    }
+
+
+def test_truncated_tls_segment(tshark: Tshark, scratch: Path) -> None:
+    """TLS throws an exception after it has passed on the segment's first record."""
+    keys, connection = scratch / "keys", Connection(Capture(snaplen=3000)).open()
+    large = produce_request(3, bytes(Batch([Record(value=bytes(4000))])))
+    talk = [(True, heartbeat_request(1)), (False, heartbeat_response(1)), (True, heartbeat_request(2) + large)]
+    for is_client, payload in encrypt_conversation(talk, keys, 1000):
+        connection.send(CLIENT if is_client else SERVER, payload, 60_000)
+    path, options = connection.capture.write(scratch / "truncated.pcap"), ["-o", f"tls.keylog_file:{keys}"]
+    found = contents(tshark, export(tshark, path, 7, options))
+    assert found == contents(tshark, path, options)
+    assert found["kafka.correlation_id", "2"] == 1
+
+
+def test_warning(tshark: Tshark) -> None:
+    copy = export(tshark, case("framing/retransmission"), 7)
+    stderr = tshark.read(copy, ["-q", "-z", "kafka,topics"], check_stderr=False).stderr
+    assert stderr.endswith("exported PDUs have no TCP header; read the original capture\n")
+
+
 def test_export_of_an_export(tshark: Tshark) -> None:
     path = case("framing/retransmission")
     assert contents(tshark, export(tshark, export(tshark, path, 7), 7)) == contents(tshark, path)
@@ -145,3 +173,12 @@ def test_other_protocols_are_exported_as_before(tshark: Tshark, scratch: Path) -
     builtin = Tshark(plugin=False)
     with_plugin, without = (builtin.read(export(each, path, 7, options), ["-x"]).text for each in (tshark, builtin))
     assert with_plugin == without != ""
+
+
+def test_other_protocol_on_the_kafka_port(tshark: Tshark, scratch: Path) -> None:
+    keys, connection = scratch / "keys", Connection(Capture()).open()
+    request = b"GET / HTTP/1.1\r\nHost: a\r\n\r\n"
+    for is_client, payload in encrypt_conversation([(True, request)], keys):
+        connection.send(CLIENT if is_client else SERVER, payload)
+    copy = export(tshark, connection.capture.write(scratch / "web.pcap"), 7, ["-o", f"tls.keylog_file:{keys}"])
+    assert request in copy.read_bytes()

@@ -177,4 +177,4 @@ def test_protocol_hierarchy(tshark: Tshark, name: str) -> None:
     """Neither fragments nor findings are listed as protocols."""
     lines = tshark.read(case(name), ["-2", "-q", "-z", "io,phs"]).text.splitlines()
     rows = [line.split()[0] for line in lines if "frames:" in line]
-    assert set(rows[rows.index("tcp") + 1 :]) == {"kafka"}
+    assert rows[rows.index("tcp") + 1 :] == ["kafka"]

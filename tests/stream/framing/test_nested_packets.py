@@ -58,7 +58,8 @@ def test_packets_in_records(tshark: Tshark, passes: tuple[str, ...]) -> None:
     assert tree.count("Kafka (Produce v7 Request)") == tree.count("Src Port: 40000") == 3
     assert values(tshark, path, "kafka.request_frame", options) == ["5"] * 3
     for name in ("topics", "connections"):
-        assert table(path, name, [*options, "-Y", "tcp.port == 40000 || frame"]) == table(path, name, passes)
+        # The filter makes tshark build a tree, and so dissect the values.
+        assert table(path, name, [*options, "-Y", "ip"]) == table(path, name, passes)
 
 
 @PASSES
@@ -77,6 +78,19 @@ def test_whole_connection_in_records(tshark: Tshark, scratch: Path, client_port:
     assert len(values(tshark, path, "ip.src", options)) > len(outer.capture.frames)
     assert tshark.read(path, options).text == tshark.read(path, passes).text
     assert table(path, "connections", [*options, "-Y", "ip"]) == table(path, "connections", passes)
+
+
+@PASSES
+def test_connection_in_records_and_later_in_the_capture(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
+    def browse(capture: Capture) -> Capture:
+        Connection(capture, 40000, 80).open().request(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+        return capture
+
+    outer = Connection(Capture()).open()
+    outer.request(produce(1, ip_packets(browse(Capture())) * 2))
+    path, options = browse(outer.capture).write(scratch / "nested.pcap"), [*passes, *script(PACKETS_IN_RECORDS % "ip")]
+    assert tshark.fields(path, ["http.request.method"], options)[-1] == {"http.request.method": ["GET"]}
+    assert tshark.read(path, [*options, "-Y", "tcp.analysis.flags"]).text == ""
 
 
 @pytest.mark.parametrize("dissector", ["kafka.plugin", "kafka.plugin.stream", "kafka.plugin.exported"])

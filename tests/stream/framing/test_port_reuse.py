@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Connections that share their endpoints keep their own state, even if the capture lacks the later one's handshake."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -22,8 +23,8 @@ ENDINGS = {
     "reset": [(SERVER, RST)],
     "not-captured": [],
 }
-# Linux starts 65,537 after the old numbers if it reuses a connection in TIME_WAIT.
-JUMPS = {"near": (65_537, 65_537), "ahead": (FAR, FAR), "behind": (-FAR, -FAR), "mixed": (FAR, -FAR)}
+# Linux starts about 64 KiB after the old numbers if it reuses a connection in TIME_WAIT.
+JUMPS = {"near": (66_000, 66_000), "ahead": (FAR, FAR), "behind": (-FAR, -FAR), "mixed": (FAR, -FAR)}
 
 
 def connect(capture: Capture, jump: tuple[int, int] = (0, 0)) -> Connection:
@@ -57,7 +58,6 @@ def test_reuse(
     old.request(heartbeat_request(2))
     for side, flags in ENDINGS[ending]:
         old.flags(side, flags)
-    capture.time_ns += 120 * SECOND
     new = connect(capture, JUMPS[jump])
     if has_last_ack:
         new.flags(CLIENT, ACK)
@@ -99,16 +99,30 @@ def test_both_sides_of_a_firewall(tshark: Tshark, scratch: Path, jump: str, pass
     assert pairs(tshark, capture, scratch, passes) == expected
 
 
-def test_ignored_reset(tshark: Tshark, scratch: Path) -> None:
-    """A connection that goes on after an RST is not closed, and its last request is merely pending."""
+@PASSES
+def test_late_segment_of_the_old_connection(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
+    capture = Capture()
+    old = connect(capture).open()
+    (old_request,) = old.request(heartbeat_request(1))
+    new = connect(capture, JUMPS["ahead"]).open()
+    (request,) = new.request(metadata_request(1, ["a"]))
+    (old_response,) = old.response(heartbeat_response(1))
+    (response,) = new.response(metadata_response(1, ["a"]))
+    assert pairs(tshark, capture, scratch, passes) == {old_response: old_request, response: request}
+    assert dissect(tshark, capture, scratch, passes).correlation_ids == [1] * 4
+
+
+@pytest.mark.parametrize(("side", "flags"), [(SERVER, RST), (CLIENT, FIN | ACK)], ids=["reset", "fin"])
+def test_ignored_close(tshark: Tshark, scratch: Path, side: str, flags: int) -> None:
+    """A connection that goes on after an RST or a FIN is not closed, and its last request is merely pending."""
     connection = connect(Capture()).open()
     for correlation_id in range(1, 4):
         connection.request(heartbeat_request(correlation_id))
         connection.response(heartbeat_response(correlation_id))
         if correlation_id == 1:
-            connection.flags(SERVER, RST)
+            connection.flags(side, flags)
         connection.capture.time_ns += 3 * SECOND
     connection.request(heartbeat_request(4))
     path = connection.capture.write(scratch / "reset.pcap")
-    assert "reset" not in tshark.read(path, ["-2", "-Y", "kafka"]).text
+    assert not re.search("reset|closed", tshark.read(path, ["-2", "-Y", "kafka"]).text)
     assert [row["ended_by"] for row in table(path, "connections", check_stderr=False)] == [None]

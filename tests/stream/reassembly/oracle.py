@@ -31,12 +31,14 @@ class Contents:
     complete: Counter[Message]
     incomplete: Counter[Message]
     frames: dict[Message, list[int]]  # the frames that first had the message's bytes, in stream order
+    has_truncated_packets: bool
 
 
 def contents(path: Path, original: Path | None = None) -> Contents:
     """Lists the messages of a capture. Their boundaries come from `original`, the same traffic without gaps."""
     captured = {connection.client: connection for connection in connections(path, [PORT])}
-    found = Contents(Counter(), Counter(), defaultdict(list))
+    all_pieces = (piece for each in captured.values() for side in each.sides.values() for piece in side.pieces)
+    found = Contents(Counter(), Counter(), defaultdict(list), any(p.captured_end < p.end for p in all_pieces))
     for connection in connections(original, [PORT]) if original else captured.values():
         ends = connection.client, connection.server
         for pdu in split_connections([connection]):
@@ -65,13 +67,17 @@ def compare(tshark: Tshark, path: Path, expected: Contents, options: Sequence[st
         pairs = zip_longest(map(int, row["kafka.correlation_id"]), map(int, row["kafka.len"]))
         messages = [Message(source, target, *pair) for pair in pairs]
         # The snapshot length can end a packet inside a header, before its correlation ID or even its length.
-        cut_headers = len(row["kafka.len"]) - len(row["kafka.correlation_id"])
-        messages = messages[: len(messages) - cut_headers]
+        truncated_headers = sum(message.correlation_id is None for message in messages) * expected.has_truncated_packets
+        messages = messages[: len(messages) - truncated_headers]
         for message in messages:
             decoded[message].append(frame)
         wrong += [f"{name} in frame {frame}" for name in ERRORS if row[name]]
         incomplete = sum(message in expected.incomplete for message in messages)
-        if not 0 <= len(row["kafka.truncated"]) - incomplete <= cut_headers + len(row["kafka.undecoded"]):
+        allowed = [incomplete]
+        if expected.has_truncated_packets:
+            # A retransmission may supply the bytes that the first copy lacks, which contents() does not count.
+            allowed = list(range(incomplete + truncated_headers + len(row["kafka.undecoded"]) + 1))
+        if len(row["kafka.truncated"]) not in allowed:
             wrong.append(f"{incomplete} incomplete but {len(row['kafka.truncated'])} truncated in frame {frame}")
     counts = Counter({message: len(frames) for message, frames in decoded.items()})
     extra = counts - expected.complete - expected.incomplete

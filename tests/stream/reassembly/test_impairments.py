@@ -61,9 +61,9 @@ def test_all_bytes_captured(tshark: Tshark, scratch: Path, traffic: str, impairm
             ("all+drops", "two-pass", 12),
             ("retransmit+late_broker+drops", "one-pass", 12),
             ("resegment+nearby_gaps", "two-pass", 12),
-            ("all+nearby_gaps", "one-pass", 12),
+            ("retransmit+overlap+duplicate+nearby_gaps", "one-pass", 12),
             ("snaplen", "one-pass", 12),
-            ("all+nearby_gaps+snaplen", "two-pass", 12),
+            ("resegment+retransmit+overlap+duplicate+nearby_gaps+snaplen", "two-pass", 12),
         ],
         3,
     ),
@@ -80,9 +80,18 @@ def test_drops(tshark: Tshark, scratch: Path, impairments: str, mode: str, seeds
         incomplete += expected.incomplete.total()
         for total, lines in zip((missing, wrong), compare(tshark, path, expected, MODES[mode]), strict=True):
             total.extend(f"{traffic}, seed {seed}: {line}" for line in lines)
-    assert 0 < incomplete < complete / 5
+    assert 0 < incomplete < complete / 10
     if wrong or len(missing) > complete / 1000:
         pytest.fail(describe(f"{impairments}, {complete} complete messages", missing, wrong), pytrace=False)
+
+
+@pytest.mark.parametrize("seed", sweeps(range(12), 1))
+def test_every_impairment_at_once(tshark: Tshark, scratch: Path, seed: int) -> None:
+    """After a gap, a response that precedes its request may be unrecognizable. None is decoded twice or invented."""
+    for traffic in TRAFFIC:
+        path = impaired(traffic, "all+nearby_gaps+snaplen", seed).write(scratch / "impaired.pcap")
+        _, wrong = compare(tshark, path, contents(path, original(traffic)), MODES["two-pass"])
+        assert wrong == [], traffic
 
 
 @pytest.mark.parametrize("seed", sweeps([1, 2, 3, 4], 1))

@@ -117,3 +117,11 @@ def test_record_that_resembles_http(tshark: Tshark, scratch: Path, passes: tuple
     assert "HTTP" not in tshark.read(path, passes).text
     assert "HTTP" not in str(table(path, "unanswered", passes, check_stderr=False))
     assert omissions(tshark, path, passes) == {"lost": 1}
+
+
+@PASSES
+def test_http_reply_without_a_handshake(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
+    connection = Connection(Capture())
+    connection.request(fetch_request(1, 0, -1, [("orders", [0])]))
+    connection.response(b"HTTP/1.1 400 Bad Request\r\n\r\n")
+    assert "Not Kafka: looks like HTTP" in tshark.read(connection.capture.write(scratch / "web.pcap"), passes).text

@@ -72,10 +72,11 @@ def test_lua_field(scratch: Path) -> None:
     script = scratch / "lengths.lua"
     script.write_text(
         'local data = Field.new("tcp.reassembled.data")\n'
+        'local segment = Field.new("tcp.segment")\n'
         'local tap = Listener.new("tcp")\n'
-        "function tap.packet() if data() then print(data().len) end end\n"
+        "function tap.packet() if data() then print(data().len, segment().len) end end\n"
     )
-    assert PLUGIN.read(case(THREE_SEGMENTS), ["-q", "-X", f"lua_script:{script}"]).text.split() == ["3253"] * 3
+    assert PLUGIN.read(case(THREE_SEGMENTS), ["-q", "-X", f"lua_script:{script}"]).text.split() == ["3253", "1448"] * 3
 
 
 def test_fields_are_absent_or_hidden() -> None:
