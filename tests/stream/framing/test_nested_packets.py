@@ -117,9 +117,10 @@ def test_many_packets_in_one_message(tshark: Tshark, scratch: Path) -> None:
 
 @PASSES
 def test_segments_side_by_side(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -> None:
-    """As in an aggregated Wi-Fi frame. Two late segments fill gaps, and a third repeats old bytes."""
+    """As in an aggregated Wi-Fi frame. Two segments fill gaps, a third is a duplicate, and a fourth is not Kafka's."""
     capture = Capture()
     connections = [Connection(capture, port).open() for port in (50000, 50001, 50002)]
+    ssh = Connection(capture, 50003, 22).open()
     size = len(heartbeat_request(1))
     for connection in connections:
         connection.request(heartbeat_request(1))
@@ -130,9 +131,10 @@ def test_segments_side_by_side(tshark: Tshark, scratch: Path, passes: tuple[str,
     connections[0].segment(CLIENT, size, heartbeat_request(2))
     connections[1].segment(SERVER, len(heartbeat_response(1)), heartbeat_response(2))
     connections[2].segment(CLIENT, 0, heartbeat_request(1))
+    ssh.request(heartbeat_request(9))
     separate = capture.write(scratch / "separate.pcap")
-    frame = capture.frames[-1][1][:12] + struct.pack(">H", AGGREGATE_TYPE) + b"".join(ip_packets(capture)[-3:])
-    capture.frames[-3:] = [(capture.time_ns, frame)]
+    frame = capture.frames[-1][1][:12] + struct.pack(">H", AGGREGATE_TYPE) + b"".join(ip_packets(capture)[-4:])
+    capture.frames[-4:] = [(capture.time_ns, frame)]
     path, options = capture.write(scratch / "aggregated.pcap"), [*passes, *script(AGGREGATE % AGGREGATE_TYPE)]
     assert tshark.fields(path, ["kafka.correlation_id"], options)[-1] == {"kafka.correlation_id": ["2", "2"]}
     for name in ("kafka.correlation_id", "kafka.request_key", "kafka.continuation"):

@@ -96,16 +96,14 @@ def test_one_truncated_packet(tshark: Tshark, passes: tuple[str, ...]) -> None:
 def test_late_start_of_a_message_that_ends_in_a_truncated_packet(
     tshark: Tshark, scratch: Path, passes: tuple[str, ...]
 ) -> None:
+    """The packet is truncated inside the next header, so it has no message of its own."""
     capture = Capture(snaplen=HEADERS + 100)
     connection = Connection(capture).open()
-    first, second = metadata_request(1, ["a" * 60]), metadata_request(2, ["b" * 200])
+    first, second = metadata_request(1, ["a" * 122]), metadata_request(2, ["b" * 200])
     connection.segment(CLIENT, 50, first[50:] + second)
     connection.segment(CLIENT, 0, first[:50])
     pdus = dissect(tshark, capture, scratch, passes).pdus
-    assert [(pdu.correlation_id, pdu.item.display_values("kafka.topic_name")) for pdu in pdus] == [
-        (2, []),
-        (1, ["a" * 60]),
-    ]
+    assert [pdu.item.display_values("kafka.topic_name") for pdu in pdus] == [["a" * 122]]
 
 
 def test_truncated_response_without_a_request(tshark: Tshark, scratch: Path) -> None:
