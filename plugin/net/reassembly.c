@@ -89,6 +89,7 @@ static void list_init(struct link *list)
 static void list_insert(struct link *next, struct link *node)
 {
     *node = (struct link){next->previous, next};
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the links of a circular list are never NULL */
     node->previous->next = node;
     next->previous = node;
 }
