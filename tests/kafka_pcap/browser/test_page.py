@@ -377,8 +377,9 @@ def test_truncated_records_are_unknown(report, scratch) -> None:
 
 
 def test_unreadable_records_are_not_drawn_as_zero(report, scratch) -> None:
+    """Each packet has at most 60 bytes of payload, which is less than a batch header."""
     path = scratch / "truncated.pcapng"
-    subprocess.run(["editcap", "-s", "200", case("deployments/shop-redeployed"), path], check=True)
+    subprocess.run(["editcap", "-s", "126", case("deployments/shop-redeployed"), path], check=True)
     shown = report(path)
     assert "deliveries unknown" in shown.text("#measured")
     assert [shown.page.locator(f"#chart-{name}").count() for name in ("consumed", "durations")] == [0, 1]
