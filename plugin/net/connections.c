@@ -152,7 +152,10 @@ static bool reuses_ports(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
     if ((segment->flags & KAFKA_TCP_SYN) != 0) {
         return offset_of(flow, segment->sequence + 1) != 0 || flow->fin.frame != 0;
     }
-    if ((segment->flags & KAFKA_TCP_RST) != 0) {
+    const struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+    bool has_ended = peer->fin.frame != 0 || peer->rst.frame != 0 || flow->rst.frame != 0;
+    bool is_first_packet = flow->last.frame == 0 && !has_ended;
+    if ((segment->flags & KAFKA_TCP_RST) != 0 || is_first_packet) {
         return false;
     }
     /* One number alone may jump ahead because the capture paused, but no data precedes the start or follows a FIN. */
@@ -645,6 +648,21 @@ static bool is_syn_retry(const struct kafka_tcp_flow *flow, const struct kafka_t
     return flow->syn_count > 0 && kafka_time_between(&flow->last.time, &syn->at.time) >= MIN_LOSS_TIME;
 }
 
+/*
+ * Forgets what the peer's acknowledgments have implied about a flow, if its first packet is far from them. Programs
+ * that generate captures often leave the acknowledgment number at zero.
+ */
+static void check_origin(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    if (flow->last.frame == 0 && ABS(distance_from(flow, segment->sequence)) > MAX_SEQUENCE_DISTANCE) {
+        flow->has_origin = false;
+        flow->sent = (struct kafka_tcp_span){0};
+        flow->acknowledged = 0;
+        flow->answered = 0;
+        flow->read_end = 0;
+    }
+}
+
 static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     bool is_syn = (segment->flags & KAFKA_TCP_SYN) != 0;
@@ -978,6 +996,7 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
         return flow;
     }
     track_survival(flow, segment);
+    check_origin(flow, segment);
     track_sequence(flow, segment);
     if ((segment->flags & KAFKA_TCP_ACK) != 0) {
         track_acknowledgment(flow, segment);

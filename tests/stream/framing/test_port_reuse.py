@@ -16,6 +16,7 @@ from tests.common.tables import table
 from tests.common.tshark import Tshark
 
 SECOND = 10**9
+ACK_OFFSET = 14 + 20 + 8
 FAR = 900_000_000
 ENDINGS = {
     "both-fins": [(CLIENT, FIN | ACK), (SERVER, FIN | ACK)],
@@ -97,6 +98,22 @@ def test_both_sides_of_a_firewall(tshark: Tshark, scratch: Path, jump: str, pass
         for leg, frame in reversed([*zip(legs, requests, strict=True)]):
             expected[leg.response(metadata_response(correlation_id, ["a"]))[0]] = frame
     assert pairs(tshark, capture, scratch, passes) == expected
+
+
+@PASSES
+@pytest.mark.parametrize("zeroed", [1, 6], ids=["first-packet", "all-packets"])
+@pytest.mark.parametrize("jump", ["ahead", "behind", "mixed"])
+def test_zero_acknowledgments_are_no_reuse(
+    tshark: Tshark, scratch: Path, jump: str, zeroed: int, passes: tuple[str, ...]
+) -> None:
+    """Generated captures often have these, and so does the one that kafka-pcap redact passes to the plugin."""
+    connection = connect(Capture(), JUMPS[jump])
+    for correlation_id in range(3):
+        connection.request(heartbeat_request(correlation_id))
+        connection.response(heartbeat_response(correlation_id))
+    frames = connection.capture.frames
+    frames[:zeroed] = [(time, data[:ACK_OFFSET] + bytes(4) + data[ACK_OFFSET + 4 :]) for time, data in frames[:zeroed]]
+    assert pairs(tshark, connection.capture, scratch, passes) == {2: 1, 4: 3, 6: 5}
 
 
 @PASSES
