@@ -16,4 +16,7 @@ enum kafka_crc_type {
 /* Returns the finalized checksum, directly comparable with the CRC field of an entry. */
 uint32_t kafka_crc(enum kafka_crc_type type, const uint8_t *data, size_t size);
 
+/* Like kafka_crc(), for data that follows other data whose checksum is `previous`. */
+uint32_t kafka_crc_extend(enum kafka_crc_type type, uint32_t previous, const uint8_t *data, size_t size);
+
 #endif

@@ -211,6 +211,15 @@ bool kafka_has_request_shape(const struct kafka_cursor *cursor)
            has_plausible_client_id(cursor, &header);
 }
 
+bool kafka_has_binary_client_id(const struct kafka_cursor *cursor)
+{
+    struct kafka_cursor copy = *cursor;
+    struct kafka_request_header header;
+
+    return kafka_read_request_header(&copy, &header) == KAFKA_OK && header.client_id_status == KAFKA_OK &&
+           !has_plausible_client_id(cursor, &header);
+}
+
 int16_t kafka_produce_acks(const struct kafka_cursor *cursor, int16_t version)
 {
     const struct kafka_message *produce = kafka_apis[KAFKA_API_PRODUCE].request;

@@ -87,6 +87,10 @@ bool kafka_can_be_request(const struct kafka_cursor *cursor);
  */
 bool kafka_has_request_shape(const struct kafka_cursor *cursor);
 
+/* Returns whether the request at the cursor has a complete client ID that contains control characters or is very long.
+ */
+bool kafka_has_binary_client_id(const struct kafka_cursor *cursor);
+
 /* Returns the acks field of the Produce request body at the cursor, or 1 if it cannot be read. */
 int16_t kafka_produce_acks(const struct kafka_cursor *cursor, int16_t version);
 

@@ -66,28 +66,49 @@ static bool candidate_applies(const struct candidate *candidate, enum kafka_nest
            name_matches(candidate->name, group->name, group->name_length);
 }
 
+struct check {
+    const struct kafka_struct *body;
+    bool is_malformed;
+    const struct kafka_field *missing;
+};
+
+static bool is_member(const struct kafka_struct *structure, const struct kafka_field *field)
+{
+    for (size_t i = 0; i < structure->count; i++) {
+        if (field == &structure->fields[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Trailing bytes are not an error: they may be fields of a newer version. */
 static void on_problem(void *context, const struct kafka_problem *problem)
 {
-    bool *is_malformed = context;
+    struct check *check = context;
+    bool ends_before_field = problem->kind == KAFKA_PROBLEM_SHORT && problem->remaining == 0 && problem->index < 0;
 
+    if (ends_before_field && !check->is_malformed && is_member(check->body, problem->field)) {
+        check->missing = problem->field;
+    }
     if (problem->kind != KAFKA_PROBLEM_TRAILING_BYTES && problem->kind != KAFKA_PROBLEM_TRUNCATED) {
-        *is_malformed = true;
+        check->is_malformed = true;
     }
 }
 
-/* Walks the message from nested->start and sets nested->end. */
+/* Walks the message from nested->start and sets nested->end and nested->missing. */
 static enum kafka_nested_result try_message(const struct kafka_cursor *bytes, struct kafka_nested *nested)
 {
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = *bytes;
-    bool is_malformed = false;
+    struct check check = {.body = nested->message->body};
 
     visitor.problem = on_problem;
     cursor.offset = nested->start;
-    enum kafka_walk_result result = kafka_walk(&cursor, nested->message, nested->version, &visitor, &is_malformed);
+    enum kafka_walk_result result = kafka_walk(&cursor, nested->message, nested->version, &visitor, &check);
     nested->end = cursor.offset;
-    if (is_malformed) {
+    nested->missing = nested->has_version && nested->version == nested->declared_version ? check.missing : NULL;
+    if (check.is_malformed) {
         return KAFKA_NESTED_MALFORMED;
     }
     if (result == KAFKA_WALK_TRUNCATED) {

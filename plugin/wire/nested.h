@@ -40,6 +40,8 @@ struct kafka_nested {
     int16_t version;          /* version to decode with: the declared one, or the nearest that is known or fits */
     size_t start;             /* offset of the message, after any version prefix */
     size_t end;
+    /* If the result is KAFKA_NESTED_MALFORMED only because the bytes end before a top-level field: that field. */
+    const struct kafka_field *missing;
 };
 
 /*

@@ -17,6 +17,7 @@ struct walk {
     const struct kafka_visitor *visitor;
     void *context;
     int16_t version;
+    struct kafka_deviation deviation;
     bool flexible;
     bool is_malformed; /* a problem other than truncation was reported */
     bool is_truncated; /* truncation was reported, so nothing more can be read */
@@ -30,7 +31,8 @@ enum step {
 };
 
 static enum step walk_field(struct walk *walk, const struct kafka_field *field);
-static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *layout);
+static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *layout,
+                                  const struct kafka_field *owner);
 
 static void report(struct walk *walk, enum kafka_problem_kind kind, const struct kafka_field *field, int32_t index,
                    size_t offset, size_t length, int64_t declared)
@@ -142,6 +144,77 @@ static inline bool is_nullable(const struct walk *walk, const struct kafka_field
     return kafka_versions_has(field->nullable, walk->version) && (is_array || !field->is_array);
 }
 
+/* Returns the deviations that apply to a field or, if `is_array` is false for an array, to its elements. */
+static inline unsigned deviations_of(const struct walk *walk, const struct kafka_field *field, bool is_array)
+{
+    const struct kafka_deviation *deviation = &walk->deviation;
+
+    switch (deviation->scope) {
+    case KAFKA_SCOPE_STRINGS:
+        return !is_array && field->type == KAFKA_TYPE_STRING ? deviation->flags : 0;
+    case KAFKA_SCOPE_ARRAYS:
+        return is_array ? deviation->flags : 0;
+    case KAFKA_SCOPE_FIELD:
+        return field == deviation->field && is_array == field->is_array ? deviation->flags : 0;
+    default:
+        return deviation->flags;
+    }
+}
+
+static inline bool is_present(const struct walk *walk, const struct kafka_field *field)
+{
+    bool is_inverted = field == walk->deviation.field && (walk->deviation.flags & KAFKA_DEVIATION_PRESENCE) != 0;
+
+    return kafka_is_untagged(field, walk->version) != is_inverted;
+}
+
+/* Returns whether a structure ends with a tag section. `owner` is its field, or NULL for the message itself. */
+static inline bool has_tags(const struct walk *walk, const struct kafka_field *owner)
+{
+    if (walk->deviation.flags == 0) {
+        return walk->flexible;
+    }
+    unsigned inverted = owner != NULL ? deviations_of(walk, owner, owner->is_array) & KAFKA_DEVIATION_INNER_TAGS
+                                      : walk->deviation.flags & KAFKA_DEVIATION_FINAL_TAGS;
+    return walk->flexible != (inverted != 0);
+}
+
+enum length_encoding { LENGTH_COMPACT, LENGTH_UVARINT, LENGTH_INT16, LENGTH_INT32 };
+
+static inline enum length_encoding length_encoding_of(const struct walk *walk, const struct kafka_field *field,
+                                                      bool is_array)
+{
+    unsigned deviations = walk->deviation.flags != 0 ? deviations_of(walk, field, is_array) : 0;
+    bool is_string = !is_array && field->type == KAFKA_TYPE_STRING;
+
+    if (walk->flexible != ((deviations & KAFKA_DEVIATION_COMPACT) != 0)) {
+        return (deviations & KAFKA_DEVIATION_PLUS_ONE) != 0 ? LENGTH_UVARINT : LENGTH_COMPACT;
+    }
+    return is_string != ((deviations & KAFKA_DEVIATION_WIDTH) != 0) ? LENGTH_INT16 : LENGTH_INT32;
+}
+
+/* Reads a length or count without validating it. Null is -1. On failure, `*length` is unspecified. */
+static inline enum kafka_status read_raw_length(struct kafka_cursor *cursor, enum length_encoding encoding,
+                                                int64_t *length)
+{
+    enum kafka_status status;
+
+    if (encoding == LENGTH_INT16) {
+        int16_t value = 0;
+        status = kafka_read_int16(cursor, &value);
+        *length = value;
+    } else if (encoding == LENGTH_INT32) {
+        int32_t value = 0;
+        status = kafka_read_int32(cursor, &value);
+        *length = value;
+    } else {
+        uint32_t value = 0;
+        status = kafka_read_uvarint(cursor, &value);
+        *length = encoding == LENGTH_COMPACT ? (int64_t)value - 1 : value;
+    }
+    return status;
+}
+
 /* Reports an invalid length or count at `start` and rewinds the cursor to it. Returns STEP_STOP. */
 static enum step reject_length(struct walk *walk, const struct kafka_field *field, int32_t index, bool is_array,
                                size_t start, int64_t length)
@@ -154,30 +227,6 @@ static enum step reject_length(struct walk *walk, const struct kafka_field *fiel
     return STEP_STOP;
 }
 
-/* Reports the failure to read a length or count at the cursor. Returns STEP_STOP. */
-static enum step stop_at_length(struct walk *walk, enum kafka_status status, const struct kafka_field *field,
-                                int32_t index, bool is_array)
-{
-    struct kafka_cursor *cursor = walk->cursor;
-    size_t start = cursor->offset;
-    size_t prefix = walk->flexible ? 1 : !is_array && field->type == KAFKA_TYPE_STRING ? 2 : 4;
-    const uint8_t *p = cursor->data + start;
-    int64_t length;
-
-    if (status != KAFKA_BAD_LENGTH) {
-        return stop_at(walk, status, field, index, prefix);
-    }
-    if (walk->flexible) {
-        uint32_t raw = 0;
-        (void)kafka_read_uvarint(cursor, &raw);
-        length = (int64_t)raw - 1;
-    } else {
-        length = prefix == 2 ? (int16_t)kafka_load16(p) : (int32_t)kafka_load32(p);
-        cursor->offset += prefix;
-    }
-    return reject_length(walk, field, index, is_array, start, length);
-}
-
 /* Reads and validates the length prefix of a string, bytes, records or array field. */
 static enum step read_length(struct walk *walk, const struct kafka_field *field, int32_t index, bool is_array,
                              int32_t *length)
@@ -185,13 +234,19 @@ static enum step read_length(struct walk *walk, const struct kafka_field *field,
     struct kafka_cursor *cursor = walk->cursor;
     size_t start = cursor->offset;
     bool is_string = !is_array && field->type == KAFKA_TYPE_STRING;
-    enum kafka_status status = walk->flexible ? kafka_read_length_compact(cursor, true, length)
-                               : is_string    ? kafka_read_length16(cursor, true, length)
-                                              : kafka_read_length32(cursor, true, length);
+    static const uint8_t min_sizes[] = {
+        [LENGTH_COMPACT] = 1, [LENGTH_UVARINT] = 1, [LENGTH_INT16] = 2, [LENGTH_INT32] = 4};
+    enum length_encoding encoding = length_encoding_of(walk, field, is_array);
+    int64_t raw;
+    enum kafka_status status = read_raw_length(cursor, encoding, &raw);
 
     if (status != KAFKA_OK) {
-        return stop_at_length(walk, status, field, index, is_array);
+        return stop_at(walk, status, field, index, min_sizes[encoding]);
     }
+    if (!kafka_is_valid_length(raw, true)) {
+        return reject_length(walk, field, index, is_array, start, raw);
+    }
+    *length = (int32_t)raw;
     if (*length < 0) {
         if (!is_nullable(walk, field, is_array)) {
             report(walk, KAFKA_PROBLEM_NULL, field, index, start, cursor->offset - start, -1);
@@ -208,14 +263,33 @@ static enum step read_length(struct walk *walk, const struct kafka_field *field,
     return STEP_CONTINUE;
 }
 
+/* Returns the number of bytes that `count` UTF-8 characters occupy at the cursor. `count` bytes must remain. */
+static int32_t size_of_characters(const struct kafka_cursor *cursor, int32_t count)
+{
+    const uint8_t *text = cursor->data + cursor->offset;
+    size_t captured = kafka_captured_remaining(cursor);
+    size_t size = (size_t)count;
+
+    /* Each continuation byte adds to the size. The one at text[size] would belong to the last character. */
+    for (size_t i = 1; i <= size && i < captured && size < captured; i++) {
+        if ((text[i] & 0xc0) == 0x80) {
+            size++;
+        }
+    }
+    return (int32_t)size;
+}
+
 static enum step walk_sized(struct walk *walk, const struct kafka_field *field, int32_t index)
 {
     struct kafka_cursor *cursor = walk->cursor;
     size_t start = cursor->offset;
-    int32_t length;
+    int32_t length = 0;
 
     if (read_length(walk, field, index, false, &length) == STEP_STOP) {
         return STEP_STOP;
+    }
+    if ((walk->deviation.flags & KAFKA_DEVIATION_CHARACTERS) != 0 && field->type == KAFKA_TYPE_STRING && length > 0) {
+        length = size_of_characters(cursor, length);
     }
     struct kafka_leaf leaf = {.field = field, .index = index, .offset = start};
     leaf.value.offset = cursor->offset;
@@ -235,7 +309,7 @@ static enum step walk_sized(struct walk *walk, const struct kafka_field *field, 
 static enum step walk_struct(struct walk *walk, const struct kafka_field *field, int32_t index, size_t offset)
 {
     walk->visitor->struct_begin(walk->context, field, index, offset, false);
-    enum step step = walk_struct_body(walk, field->members);
+    enum step step = walk_struct_body(walk, field->members, field);
     walk->visitor->struct_end(walk->context, walk->cursor->offset);
     return step;
 }
@@ -327,6 +401,32 @@ static const struct kafka_field *find_tagged(const struct kafka_struct *layout, 
     return NULL;
 }
 
+/* Returns whether the data of a tag is a valid value of `field`, in the first version that has it as a tag. */
+static bool is_value_of(const struct walk *outer, const struct kafka_tag *tag, const struct kafka_field *field)
+{
+    struct kafka_cursor cursor = kafka_enter_span(outer->cursor, &tag->data);
+    struct walk walk = {.cursor = &cursor,
+                        .visitor = &kafka_noop_visitor,
+                        .version = field->tagged.first,
+                        .flexible = true,
+                        .depth = outer->depth};
+
+    return walk_field(&walk, field) == STEP_CONTINUE && !walk.is_malformed && cursor.offset == cursor.limit;
+}
+
+/* Returns the field that an unknown tag encodes in another version, or NULL. */
+static const struct kafka_field *find_in_other_version(const struct walk *walk, const struct kafka_struct *layout,
+                                                       const struct kafka_tag *tag)
+{
+    for (size_t i = 0; layout != NULL && i < layout->count; i++) {
+        const struct kafka_field *field = &layout->fields[i];
+        if (field->tag >= 0 && (uint32_t)field->tag == tag->tag && is_value_of(walk, tag, field)) {
+            return field;
+        }
+    }
+    return NULL;
+}
+
 /* Reads a tag and its size, and checks that the data lies within the limit. On failure the cursor does not move. */
 static enum step read_tag(struct walk *walk, const struct kafka_struct *layout, struct kafka_tag *tag)
 {
@@ -354,6 +454,7 @@ static enum step read_tag(struct walk *walk, const struct kafka_struct *layout, 
         return STEP_STOP;
     }
     tag->data = (struct kafka_span){.offset = cursor->offset, .length = size};
+    tag->misplaced = tag->field == NULL ? find_in_other_version(walk, layout, tag) : NULL;
     return STEP_CONTINUE;
 }
 
@@ -426,7 +527,7 @@ static enum step walk_tags(struct walk *walk, const struct kafka_struct *layout)
     return step;
 }
 
-static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *layout)
+static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *layout, const struct kafka_field *owner)
 {
     if (++walk->depth > MAX_DEPTH) {
         walk->depth--;
@@ -435,11 +536,11 @@ static enum step walk_struct_body(struct walk *walk, const struct kafka_struct *
     enum step step = STEP_CONTINUE;
     const struct kafka_field *field = layout->fields;
     for (size_t left = layout->count; left > 0 && step == STEP_CONTINUE; left--, field++) {
-        if (kafka_is_untagged(field, walk->version)) {
+        if (is_present(walk, field)) {
             step = walk_field(walk, field);
         }
     }
-    if (step == STEP_CONTINUE && walk->flexible) {
+    if (step == STEP_CONTINUE && has_tags(walk, owner)) {
         step = walk_tags(walk, layout);
     }
     walk->depth--;
@@ -464,9 +565,10 @@ enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafk
         .visitor = visitor,
         .context = context,
         .version = version,
+        .deviation = message->deviation,
         .flexible = kafka_versions_has(message->flexible, version),
     };
-    enum step step = walk_struct_body(&walk, message->body);
+    enum step step = walk_struct_body(&walk, message->body, NULL);
     size_t captured_limit = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
 
     kafka_walk_count++;
@@ -594,14 +696,15 @@ bool kafka_peek_field(const struct kafka_cursor *cursor, const struct kafka_mess
         .visitor = &visitor,
         .context = leaf,
         .version = version,
+        .deviation = message->deviation,
         .flexible = kafka_versions_has(message->flexible, version),
     };
 
-    if (!kafka_is_untagged(field, version)) {
+    if (!is_present(&walk, field)) {
         return false;
     }
     for (const struct kafka_field *before = layout->fields; before != field; before++) {
-        if (kafka_is_untagged(before, version) && walk_field(&walk, before) == STEP_STOP) {
+        if (is_present(&walk, before) && walk_field(&walk, before) == STEP_STOP) {
             return false;
         }
     }

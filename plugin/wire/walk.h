@@ -32,6 +32,8 @@ struct kafka_tag {
     size_t tag_length;
     size_t size_length;
     struct kafka_span data;
+    /* If `field` is NULL: the field that has this tag in other versions, if the data is valid for it; or NULL. */
+    const struct kafka_field *misplaced;
 };
 
 enum kafka_problem_kind {

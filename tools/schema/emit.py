@@ -123,7 +123,7 @@ class SchemaWriter:
         body = self.structure(message.name, message.fields, message.name)
         return (
             f"{{{c_string(message.name)}, {c_versions(message.versions)}, {c_versions(message.flexible)}, "
-            f"{layout_changes(message):#x}, &{body}, {variant}}}"
+            f"{layout_changes(message):#x}, &{body}, {variant}, {{0}}}}"
         )
 
     def pair(self, api: Api, kinds: tuple[str, str]) -> str:

@@ -92,6 +92,13 @@ static inline bool kafka_batch_has_header(const struct kafka_batch *batch)
     return batch->captured >= KAFKA_BATCH_RECORDS;
 }
 
+/* Returns a cursor over what follows the complete header of a batch. `data` is the buffer it was read from. */
+static inline struct kafka_cursor kafka_batch_data(const struct kafka_batch *batch, const uint8_t *data)
+{
+    return (struct kafka_cursor){data, batch->offset + KAFKA_BATCH_RECORDS, batch->offset + batch->size,
+                                 batch->offset + batch->captured};
+}
+
 /* Returns the codec bits of a batch's or legacy record's attributes. The value may be an unknown codec. */
 static inline enum kafka_codec kafka_attributes_codec(uint16_t attributes)
 {

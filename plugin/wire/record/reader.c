@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "wire/codec/decompress.h"
+#include "wire/mistakes/batch.h"
 #include "wire/record/internal.h"
 
 #define MAX_RECORDS_PER_BYTE 32
@@ -122,7 +123,7 @@ static enum kafka_read_result check_header(const struct kafka_record_set_entry *
         return KAFKA_READ_TRUNCATED;
     }
     if (entry->status != KAFKA_ITEM_COMPLETE || entry->kind == KAFKA_ENTRY_OTHER ||
-        (entry->kind == KAFKA_ENTRY_BATCH && entry->batch.record_count < 0)) {
+        kafka_entry_has_wrong_length(entry) || (entry->kind == KAFKA_ENTRY_BATCH && entry->batch.record_count < 0)) {
         return KAFKA_READ_CORRUPT;
     }
     return KAFKA_READ_OK;
@@ -151,6 +152,9 @@ const char *kafka_reader_explain_check(const struct kafka_record_set_entry *entr
     }
     if (entry->kind == KAFKA_ENTRY_OTHER) {
         return "the bytes are not a batch";
+    }
+    if (kafka_entry_has_wrong_length(entry)) {
+        return "the length is wrong";
     }
     return check_header(entry) == KAFKA_READ_OK ? "the checksum is wrong" : "the record count is negative";
 }
@@ -279,6 +283,7 @@ static void read_batch(struct iteration *it, const struct kafka_batch *batch)
         kafka_records_init_decompressed(&records, batch, it->record.data, it->reader->decompressed_size,
                                         it->result == KAFKA_READ_OK);
     }
+    const struct kafka_cursor contents = records.cursor;
     it->record.v2 = &record;
     for (; kafka_records_next(&records, &record) != KAFKA_ITEM_END && charge_record(it); it->record.index++) {
         if (record.status == KAFKA_ITEM_COMPLETE) {
@@ -293,6 +298,11 @@ static void read_batch(struct iteration *it, const struct kafka_batch *batch)
     }
     if (it->record.index != batch->record_count) {
         fail_as_corrupt(it, "the record count does not match the records");
+    }
+    if (it->result == KAFKA_READ_CORRUPT) {
+        bool is_compressed = it->reader->contents.error != KAFKA_DECOMPRESS_NONE;
+        it->reader->mistake = kafka_name_records_mistake(
+            batch, is_compressed ? kafka_batch_data(batch, cursor.data) : contents, is_compressed);
     }
 }
 
@@ -336,6 +346,7 @@ enum kafka_read_result kafka_reader_read(struct kafka_reader *reader, const stru
 
     reader->contents = (struct kafka_batch_contents){0};
     reader->corruption = NULL;
+    reader->mistake = NULL;
     if (!kafka_entry_has_header(entry) || kafka_entry_is_control(entry)) {
         return it.result;
     }

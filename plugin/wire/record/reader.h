@@ -29,6 +29,7 @@ struct kafka_reader {
     /* Set by kafka_reader_read(). */
     struct kafka_batch_contents contents;
     const char *corruption; /* a static clause if the result was KAFKA_READ_CORRUPT, otherwise NULL */
+    const char *mistake;    /* the result of kafka_name_records_mistake() for a corrupt batch, otherwise NULL */
 };
 
 /* What all readers have computed since the process started, for tests. Excludes the records inside legacy wrappers. */

@@ -18,14 +18,7 @@ static void init(struct kafka_record_iterator *iterator, const struct kafka_batc
 void kafka_records_init(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,
                         const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor records = {
-        .data = cursor->data,
-        .offset = batch->offset + KAFKA_BATCH_RECORDS,
-        .limit = batch->offset + batch->size,
-        .captured = batch->offset + batch->captured,
-    };
-
-    init(iterator, batch, records);
+    init(iterator, batch, kafka_batch_data(batch, cursor->data));
 }
 
 void kafka_records_init_decompressed(struct kafka_record_iterator *iterator, const struct kafka_batch *batch,

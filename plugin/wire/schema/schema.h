@@ -65,6 +65,27 @@ struct kafka_struct {
     size_t key_count;
 };
 
+/* Ways in which a faulty encoder departs from the schema. Each inverts one rule. */
+enum kafka_deviation_flag {
+    KAFKA_DEVIATION_COMPACT = 1 << 0,  /* a length is compact although it must be fixed-size, or the reverse */
+    KAFKA_DEVIATION_PLUS_ONE = 1 << 1, /* a compact length is not incremented */
+    KAFKA_DEVIATION_WIDTH = 1 << 2,    /* a fixed-size length is an int16 instead of an int32, or the reverse */
+    KAFKA_DEVIATION_PRESENCE = 1 << 3, /* a field is missing although the version has it, or the reverse */
+    /* A tag section is missing although the version is flexible, or the reverse. */
+    KAFKA_DEVIATION_INNER_TAGS = 1 << 4, /* of nested structures */
+    KAFKA_DEVIATION_FINAL_TAGS = 1 << 5, /* of the message itself */
+    KAFKA_DEVIATION_CHARACTERS = 1 << 6, /* the length of a string counts its characters instead of its bytes */
+};
+
+/* The fields to which a deviation applies. */
+enum kafka_deviation_scope { KAFKA_SCOPE_ALL, KAFKA_SCOPE_STRINGS, KAFKA_SCOPE_ARRAYS, KAFKA_SCOPE_FIELD };
+
+struct kafka_deviation {
+    unsigned flags; /* bitmask of enum kafka_deviation_flag */
+    enum kafka_deviation_scope scope;
+    const struct kafka_field *field; /* for KAFKA_SCOPE_FIELD; otherwise NULL */
+};
+
 /* The schema of a request, response or data message. */
 struct kafka_message {
     const char *name;               /* "MetadataResponse" */
@@ -73,6 +94,7 @@ struct kafka_message {
     uint32_t changes;               /* bit n is set if version n (below 32) decodes differently from n - 1 */
     const struct kafka_struct *body;
     const struct kafka_message *variant; /* alternative layout that a release used for some versions, or NULL */
+    struct kafka_deviation deviation;    /* zero, except in the copies that wire/mistakes/body.c makes */
 };
 
 struct kafka_api {
