@@ -239,7 +239,8 @@ static void write_crc(const struct job *job, const struct kafka_record_set_entry
 
     if (job->is_valid || job->is_corrupt) {
         uint32_t crc = kafka_crc(type, job->copy->out + start, entry->offset + entry->size - start);
-        kafka_store(job->copy->out + offset, job->is_valid ? crc : ~crc, CRC_SIZE);
+        /* One flipped bit keeps a corrupt entry corrupt, and resembles none of the mistakes in wire/mistakes/. */
+        kafka_store(job->copy->out + offset, job->is_valid ? crc : crc ^ 1U, CRC_SIZE);
     } else if (start <= entry->offset + entry->captured) {
         write_serial(job, &(struct kafka_span){.offset = offset, .length = CRC_SIZE}, NO_SERIALS);
     }
