@@ -6,6 +6,7 @@
 #include "findings/fold.h"
 #include "findings/timeline/timeline.h"
 #include "history/fetch/internal_topics.h"
+#include "history/violations/violation.h"
 #include "measure/meter.h"
 #include "redact/serials.h"
 
@@ -243,7 +244,10 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
                                 .max_items = packet->max_items};
     wmem_array_t *errors = kafka_response_errors(message)->list;
     for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
-        dispatch_error(&dispatch, wmem_array_index(errors, i));
+        const struct kafka_response_error *error = wmem_array_index(errors, i);
+        if (!kafka_is_effect_of_violation(message->connection, message->exchange, error->code)) {
+            dispatch_error(&dispatch, error);
+        }
     }
     for (const struct instance *each = dispatch.detectors; each->hooks != NULL; each++) {
         if (each->hooks->on_message != NULL) {

@@ -31,17 +31,19 @@ enum {
     GROUP = 2,
     CLIENT = 4,
     BROKER = 8,
-    OUTAGE = 16,   /* the effect is an error that a missing broker provokes */
-    BLOCK = 32,    /* the effect's group waits where the cause blocks consumers */
-    TIMEOUT = 64,  /* the effect is REQUEST_TIMED_OUT */
-    HOST = 128,    /* the client's host */
-    MISSING = 256, /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
-    EARLIER = 512, /* the cause began well before the effect */
-    STALE = 1024,  /* the cause is the use of an old address, and the effect began with it */
+    OUTAGE = 16,     /* the effect is an error that a missing broker provokes */
+    BLOCK = 32,      /* the effect's group waits where the cause blocks consumers */
+    TIMEOUT = 64,    /* the effect is REQUEST_TIMED_OUT */
+    HOST = 128,      /* the client's host */
+    MISSING = 256,   /* one of them is UNKNOWN_TOPIC_OR_PARTITION */
+    EARLIER = 512,   /* the cause began well before the effect */
+    STALE = 1024,    /* the cause is the use of an old address, and the effect began with it */
+    HARM = 2048,     /* the cause is an error by itself, or the effect is only a note */
+    REJECTED = 4096, /* the effect is the broker's rejection of records, and the cause names their mistake */
     /* These change how a rule applies: */
-    REVERSED = 2048,  /* the cause follows the effect in kinds.h */
-    DELAYED = 4096,   /* the cause shows only after a timeout, so the effect may be its first sign */
-    NO_COMMIT = 8192, /* instead of the time: both show that the group does not commit */
+    REVERSED = 8192,   /* the cause follows the effect in kinds.h */
+    DELAYED = 16384,   /* the cause shows only after a timeout, so the effect may be its first sign */
+    NO_COMMIT = 32768, /* instead of the time: both show that the group does not commit */
 };
 
 _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
@@ -118,6 +120,12 @@ static const struct rule {
     {KIND(FOLLOWER_STALLED), KIND(REQUEST_STALLED), 0},
     {KIND(FOLLOWER_STALLED) | KIND(REQUEST_STALLED), KIND(PERSISTENT_ERROR), TIMEOUT},
     {CONNECTION_FAULTS | REQUEST_FAULTS, CLIENT_EFFECTS, CLIENT},
+
+    {KIND(PROTOCOL_VIOLATION) | KIND(CORRUPT_BATCH), KIND(PERSISTENT_ERROR), CLIENT | TOPIC | REJECTED},
+    {KIND(PROTOCOL_VIOLATION), KIND(ADVERTISED_UNREACHABLE) | KIND(RECONNECT_STORM) | KIND(CONNECTION_LEAK),
+     CLIENT | HARM},
+    {KIND(PROTOCOL_VIOLATION), CLIENT_EFFECTS, CLIENT | HARM},
+    {KIND(PROTOCOL_VIOLATION), GROUP_EFFECTS, CLIENT | HARM},
 
     {KIND(CORRUPT_BATCH) | KIND(POISON_PILL), KIND(CONSUMER_STALLED), TOPIC},
     {KIND(CORRUPT_BATCH) | KIND(POISON_PILL), KIND(RESTART_LOOP), TOPIC | BLOCK},
@@ -197,6 +205,8 @@ static unsigned find_shared(const struct kafka_finding *cause, const struct kafk
     bool is_same_client = is_same(cause->client_id, effect->client_id) &&
                           (cause->host == NULL || effect->host == NULL || is_same(cause->host, effect->host));
     bool is_cause_earlier = lead < -LEAD;
+    bool is_harmful = cause->severity == KAFKA_FINDING_ERROR || effect->severity == KAFKA_FINDING_NOTE;
+    bool is_rejection = effect->advice == KAFKA_ADVICE_PERSISTENT_ERROR_DEFECT && cause->cause != NULL;
     unsigned shared = REVERSED | DELAYED; /* not conditions, so they always match */
 
     shared |= is_same_topic && is_same_partition ? TOPIC : 0U;
@@ -208,6 +218,8 @@ static unsigned find_shared(const struct kafka_finding *cause, const struct kafk
     shared |= is_outage_error(effect->error) ? OUTAGE : 0U;
     shared |= MAX(cause->error, effect->error) == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ? MISSING : 0U;
     shared |= effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U;
+    shared |= is_harmful ? HARM : 0U;
+    shared |= is_rejection ? REJECTED : 0U;
     shared |= is_cause_earlier ? EARLIER : 0U;
     shared |= cause->advice == KAFKA_ADVICE_NAME_RESOLUTION_STALE && !is_cause_earlier ? STALE : 0U;
     return shared;

@@ -16,7 +16,7 @@ void kafka_tally_add(struct kafka_tally *tally, const struct kafka_occurrence *r
     }
     tally->partition = tally->partition == partition ? partition : -1;
     tally->has_other_clients |= tally->client != response->client;
-    if (tally->exchange != response->exchange) {
+    if (response->exchange == NULL || tally->exchange != response->exchange) {
         tally->count++;
     }
     tally->exchange = response->exchange;

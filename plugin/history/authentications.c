@@ -241,6 +241,11 @@ const struct kafka_authentication *kafka_authentications_find(const struct kafka
     return authentications != NULL ? find(authentications, number) : NULL;
 }
 
+uint32_t kafka_authentications_count(const struct kafka_authentications *authentications)
+{
+    return authentications != NULL ? kafka_list_count(authentications->all) : 0;
+}
+
 const struct kafka_name *kafka_authentications_user(const struct kafka_authentications *authentications)
 {
     const struct kafka_authentication *last =

@@ -57,4 +57,7 @@ static inline bool kafka_is_sasl_api(int16_t api_key)
     return api_key == KAFKA_API_SASL_HANDSHAKE || api_key == KAFKA_API_SASL_AUTHENTICATE;
 }
 
+/* Returns the number of the latest attempt, or 0. `authentications` may be NULL. */
+uint32_t kafka_authentications_count(const struct kafka_authentications *authentications);
+
 #endif

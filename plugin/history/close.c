@@ -44,6 +44,17 @@ struct kafka_delivery kafka_unanswered_delivery(const struct kafka_exchange *exc
     };
 }
 
+/* A later request cannot explain why this one had already stalled. */
+static bool is_explained_by_violation(const struct kafka_exchange *exchange, const struct kafka_connection *connection)
+{
+    const struct kafka_violation *violation = kafka_unresolved_violation(connection);
+
+    if (violation == NULL) {
+        return false;
+    }
+    return !violation->by_client || kafka_time_between(&exchange->request_time, &violation->at.time) < KAFKA_MIN_STALL;
+}
+
 const struct kafka_exchange *kafka_find_oldest_unanswered(const struct kafka_connection *connection)
 {
     uint32_t responded = kafka_connection_last_responded(connection);
@@ -54,7 +65,7 @@ const struct kafka_exchange *kafka_find_oldest_unanswered(const struct kafka_con
          each = each->earlier) {
         oldest = each->expects_response ? each : oldest;
     }
-    return oldest;
+    return oldest != NULL && is_explained_by_violation(oldest, connection) ? NULL : oldest;
 }
 
 enum kafka_unanswered_reason kafka_find_unanswered_reason(const struct kafka_exchange *exchange,
@@ -73,6 +84,9 @@ enum kafka_unanswered_reason kafka_find_unanswered_reason(const struct kafka_exc
     if (connection->tcp != NULL && connection->tcp->is_decrypted &&
         kafka_tcp_peer(connection->tcp->client)->tls.undecrypted_frame > exchange->request_frame) {
         return KAFKA_UNANSWERED_NOT_DECRYPTED;
+    }
+    if (is_explained_by_violation(exchange, connection)) {
+        return KAFKA_UNANSWERED_VIOLATION;
     }
     if (close_info->description == NULL) {
         return KAFKA_UNANSWERED_PENDING;

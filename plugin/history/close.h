@@ -4,6 +4,7 @@
 #define KAFKA_HISTORY_CLOSE_H
 
 #include "history/connection.h"
+#include "history/violations/violation.h"
 #include "net/close.h"
 
 /* Returns how the connection was closed, based on the packets dissected so far. */
@@ -17,12 +18,16 @@ enum kafka_unanswered_reason {
     KAFKA_UNANSWERED_OTHER_PROTOCOL, /* the server replied in another protocol */
     KAFKA_UNANSWERED_NOT_CAPTURED,   /* a later request has a response, or TCP shows that the broker sent one */
     KAFKA_UNANSWERED_NOT_DECRYPTED,  /* the broker sent TLS data afterward that could not be decrypted */
+    KAFKA_UNANSWERED_VIOLATION,      /* see kafka_unresolved_violation() */
     KAFKA_UNANSWERED_CLOSED_BY_BROKER,
     KAFKA_UNANSWERED_CLOSED_BY_CLIENT,
     KAFKA_UNANSWERED_PENDING,
 };
 
-/* Returns the oldest request that the broker has not responded to, or NULL. Linear in the requests since. */
+/*
+ * Returns the oldest request that the broker has not responded to. Returns NULL if there is none, or if a violation
+ * explains it. Linear in the requests since.
+ */
 const struct kafka_exchange *kafka_find_oldest_unanswered(const struct kafka_connection *connection);
 
 /* Classifies a request that has no response. `close_info` comes from kafka_tcp_close_info(). */

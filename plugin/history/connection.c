@@ -20,6 +20,7 @@ struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
     struct kafka_connection *connection = wmem_new0(scope, struct kafka_connection);
 
     connection->scope = scope;
+    connection->is_intact = true;
     return connection;
 }
 
@@ -289,30 +290,42 @@ static bool may_follow_lost_requests(const struct kafka_connection *connection, 
     return exchange->request_frame >= connection->lost_frame && connection->response_frame < connection->lost_frame;
 }
 
+static int64_t broker_segment_end(const struct kafka_connection *connection)
+{
+    return connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client)->segment_end : 0;
+}
+
+void kafka_connection_add_response(struct kafka_connection *connection, uint32_t frame, struct kafka_exchange *exchange)
+{
+    exchange->response_frame = frame;
+    exchange->partial_response = NULL;
+    if (!exchange->expects_response) {
+        return;
+    }
+    kafka_in_flight_remove(&connection->in_flight, exchange);
+    exchange->follows_gap =
+        exchange->number != connection->last_answered + 1 || may_follow_lost_requests(connection, exchange);
+    exchange->is_late = exchange->number < connection->last_answered;
+    exchange->is_consecutive = exchange->is_consecutive && !exchange->follows_gap;
+    /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
+    if (exchange->number > connection->last_answered) {
+        connection->last_answered = exchange->number;
+        /* The bytes that seemed to be lost responses may have been this one, so count again from here. */
+        connection->last_responded = 0;
+        connection->response_floor = broker_segment_end(connection);
+    }
+    exchange->in_flight_after_response = connection->request_count - connection->last_answered;
+}
+
 struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *connection, uint32_t frame,
                                                        int32_t correlation_id)
 {
     struct kafka_exchange *head = kafka_connection_peek(connection, correlation_id);
-    int64_t end = connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client)->segment_end : 0;
 
-    connection->response_floor = MAX(connection->response_floor, end);
-    if (head == NULL) {
-        return NULL;
+    connection->response_floor = MAX(connection->response_floor, broker_segment_end(connection));
+    if (head != NULL) {
+        kafka_connection_add_response(connection, frame, head);
     }
-    head->response_frame = frame;
-    head->partial_response = NULL;
-    kafka_in_flight_remove(&connection->in_flight, head);
-    head->follows_gap = head->number != connection->last_answered + 1 || may_follow_lost_requests(connection, head);
-    head->is_late = head->number < connection->last_answered;
-    head->is_consecutive = head->is_consecutive && !head->follows_gap;
-    /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
-    if (head->number > connection->last_answered) {
-        connection->last_answered = head->number;
-        /* The bytes that seemed to be lost responses may have been this one, so count again from here. */
-        connection->last_responded = 0;
-        connection->response_floor = end;
-    }
-    head->in_flight_after_response = connection->request_count - connection->last_answered;
     return head;
 }
 

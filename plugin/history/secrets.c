@@ -86,3 +86,12 @@ struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct 
     return search.found.count > 0 || search.found.has_more ? wmem_memdup(scope, &search.found, sizeof search.found)
                                                            : NULL;
 }
+
+bool kafka_may_have_unknown_secrets(const struct kafka_exchange *exchange)
+{
+    if (exchange == NULL || !exchange->is_invalid || exchange->api_key == KAFKA_API_PRODUCE) {
+        return false;
+    }
+    const struct kafka_api *api = kafka_api_find(exchange->api_key);
+    return api != NULL && kafka_has_secrets(api->request->body);
+}

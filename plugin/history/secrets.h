@@ -5,6 +5,7 @@
 
 #include <wsutil/wmem/wmem.h>
 
+#include "history/in_flight.h"
 #include "wire/body.h"
 
 struct kafka_secret {
@@ -24,5 +25,14 @@ struct kafka_secrets {
 
 /* Copies a request's secrets, including those inside an Envelope, into `scope`. Returns NULL if it can have none. */
 struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body);
+
+/* Longer requests are not copied to kafka_exchange_state.invalid_request. */
+#define KAFKA_MAX_INVALID_REQUEST 4096
+
+/*
+ * Returns whether a request (may be NULL) is invalid, and of an API with passwords, tokens or configs. Any of its bytes
+ * may then be a secret.
+ */
+bool kafka_may_have_unknown_secrets(const struct kafka_exchange *exchange);
 
 #endif

@@ -80,6 +80,13 @@ void kafka_times_track_request(wmem_allocator_t *scope, struct kafka_exchange *e
     }
 }
 
+void kafka_times_forget_request_transfer(struct kafka_exchange *exchange)
+{
+    if (exchange->times != NULL) {
+        exchange->times->request_transfer = 0;
+    }
+}
+
 /* The part of the response time not yet attributed, in nanoseconds since the request. */
 struct interval {
     int64_t start;

@@ -132,6 +132,9 @@ struct kafka_cause kafka_times_network_cause(const struct kafka_times *times);
 /* Records the transfer time of a request whose first byte arrived at `first`. First pass only. */
 void kafka_times_track_request(wmem_allocator_t *scope, struct kafka_exchange *exchange, const nstime_t *first);
 
+/* Clears a request's transfer time. If its length is too large, the wait for further bytes was no transfer. */
+void kafka_times_forget_request_transfer(struct kafka_exchange *exchange);
+
 /*
  * Computes the breakdown of a response time and stores it in `exchange`, which is NULL for an unmatched response.
  * *previous is the connection's last response and is updated to this one. First pass only.

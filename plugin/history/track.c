@@ -29,6 +29,7 @@
 #include "history/produce/transaction_log.h"
 #include "history/relays.h"
 #include "history/secrets.h"
+#include "history/violations/detect.h"
 #include "containers/hash.h"
 #include "containers/list.h"
 #include "model/clusters.h"
@@ -551,6 +552,9 @@ static void check_body(struct kafka_decoded *message, struct kafka_pdu *pdu)
     struct kafka_body *body = &message->info.body;
     const struct kafka_contents *contents = kafka_contents(message);
 
+    if (contents->result == KAFKA_WALK_MALFORMED || contents->has_misplaced_tag) {
+        pdu->is_invalid = true;
+    }
     if (!contents->has_failed && contents->overflow == 0) {
         return;
     }
@@ -605,6 +609,34 @@ static void track_usage(const struct kafka_decoded *response)
     }
 }
 
+/* Keeps the bytes of a request whose secrets cannot be located, so that their echo can still be masked. */
+static void track_invalid_request(const struct kafka_decoded *request, const struct kafka_cursor *bytes)
+{
+    size_t size = kafka_remaining(bytes);
+
+    request->exchange->is_invalid = request->pdu->is_invalid;
+    if (!kafka_may_have_unknown_secrets(request->exchange)) {
+        return;
+    }
+    if (size <= KAFKA_MAX_INVALID_REQUEST && bytes->captured >= bytes->limit) {
+        const uint8_t *copy = wmem_memdup(request->history->scope, bytes->data + bytes->offset, size);
+        ensure_state(request)->invalid_request = (struct kafka_name){copy, size};
+    }
+}
+
+static void track_sender(struct kafka_decoded *request, const struct kafka_cursor *bytes)
+{
+    struct kafka_connection *connection = request->connection;
+    struct kafka_model *model = request->history->model;
+
+    if (kafka_pdu_has_misread_client_id(request->pdu, bytes)) {
+        request->exchange->identity = connection->identity != NULL ? connection->identity : request->sender;
+    } else {
+        kafka_connection_track_identity(connection, model, request->exchange, bytes);
+    }
+    request->sender = kafka_connection_sender(connection, model, request->exchange);
+}
+
 /* Tracks a request or a matched response of a known API. `bytes` are all of its captured bytes. */
 static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, const struct kafka_cursor *bytes,
                           struct kafka_wait *wait)
@@ -623,8 +655,8 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
             kafka_authentications_track(&connection->authentications, history->scope, has_token ? &unchecked : info);
     }
     if (info->is_request) {
-        kafka_connection_track_identity(connection, history->model, message->exchange, &valid);
-        message->sender = kafka_connection_sender(connection, history->model, message->exchange);
+        track_invalid_request(message, bytes);
+        track_sender(message, &valid);
     }
     track_unreadable(connection);
     kafka_track_broker(message);
@@ -659,12 +691,12 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
 
     kafka_decoded_set_pdu(message, connection, pdu, &received->bytes, NULL);
     kafka_peer_update(history->model, &connection->broker, arrival->last.frame);
+    pdu->is_invalid = kafka_has_invalid_header(message, &received->bytes);
     const struct kafka_api *api = kafka_api_find(message->info.api_key);
     if (api != NULL) {
         track_message(message, pdu, &received->bytes, &wait);
     } else if (pdu->kind == KAFKA_PDU_REQUEST && exchange != NULL) {
-        kafka_connection_track_identity(connection, history->model, exchange, &received->bytes);
-        message->sender = kafka_connection_sender(connection, history->model, exchange);
+        track_sender(message, &received->bytes);
     } else if (pdu->kind == KAFKA_PDU_SASL_TOKEN) {
         const struct kafka_message_info token = {
             .at = arrival->last, .api_key = -1, .is_request = received->to_broker, .body.cursor = received->bytes};
@@ -672,9 +704,10 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
     }
     if (pdu->kind == KAFKA_PDU_RESPONSE && exchange == NULL) {
         kafka_order_track_unmatched(connection, pdu, received->bytes);
-    } else if (pdu->kind == KAFKA_PDU_RESPONSE) {
+    } else if (pdu->kind == KAFKA_PDU_RESPONSE && exchange->expects_response) {
         kafka_connection_check_order(connection, pdu);
     }
+    kafka_violations_track(message, pdu, &received->bytes);
     if (!received->to_broker) {
         track_times(history, received, api, &wait);
     } else if (exchange != NULL) {
@@ -684,6 +717,9 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
         }
         wmem_free(connection->scope, g_steal_pointer(&connection->deferred));
         kafka_times_track_request(history->scope, exchange, &arrival->first);
+        if (pdu->has_wrong_length) {
+            kafka_times_forget_request_transfer(exchange);
+        }
         kafka_order_find_response(history, connection, exchange);
     }
     return message;

@@ -354,6 +354,13 @@ static void on_problem(void *context, const struct kafka_problem *problem)
     reader->contents->has_failed |= kafka_problem_fails_parse(problem, reader->is_request);
 }
 
+static void on_tag_begin(void *context, const struct kafka_tag *tag)
+{
+    const struct reader *reader = context;
+
+    reader->contents->has_misplaced_tag |= tag->misplaced != NULL;
+}
+
 void kafka_contents_read(struct kafka_contents *contents, wmem_allocator_t *pool, struct kafka_model *model,
                          const struct kafka_body *body, bool is_request)
 {
@@ -365,6 +372,7 @@ void kafka_contents_read(struct kafka_contents *contents, wmem_allocator_t *pool
     reader.item = &reader.unused;
     visitor.leaf = on_leaf;
     visitor.array_begin = on_array_begin;
+    visitor.tag_begin = on_tag_begin;
     visitor.problem = on_problem;
     contents->result = kafka_walk(&cursor, body->message, body->version, &visitor, &reader);
     if (contents->overflow != 0 && contents->result == KAFKA_WALK_COMPLETE) {

@@ -81,9 +81,10 @@ struct kafka_fetch_parameters {
 
 struct kafka_contents {
     enum kafka_walk_result result;
-    bool has_failed; /* see kafka_body_valid_end(); no other member is reliable then */
-    bool has_errors; /* some error code is not 0 */
-    bool has_error;  /* the first error code, `error`, precedes all partitions; in Metadata, it is the first topic's */
+    bool has_misplaced_tag; /* see struct kafka_tag */
+    bool has_failed;        /* see kafka_body_valid_end(); no other member is reliable then */
+    bool has_errors;        /* some error code is not 0 */
+    bool has_error; /* the first error code, `error`, precedes all partitions; in Metadata, it is the first topic's */
     int16_t error;
     bool forbids_auto_create; /* of a Metadata request */
     bool has_acks;

@@ -11,6 +11,7 @@
 
 struct kafka_exchange;
 struct kafka_listing;
+struct kafka_violation;
 
 /* Each comment names the member of struct kafka_event that has the details. */
 enum kafka_event_kind {
@@ -28,6 +29,7 @@ enum kafka_event_kind {
     KAFKA_EVENT_BROKER_LISTED,       /* listing: Metadata has a broker that it lacked before */
     KAFKA_EVENT_BROKER_UNLISTED,     /* listing: the reverse */
     KAFKA_EVENT_CONNECTION_CLOSED,   /* tcp: see kafka_tcp_find_close() */
+    KAFKA_EVENT_PROTOCOL_VIOLATED,   /* violation: see history/violations/violation.h */
 };
 
 /* Consecutive offsets that a broker assigned to the records of one partition of a Produce request. */
@@ -77,7 +79,8 @@ struct kafka_event {
         } rebalance;
         const struct kafka_leadership *previous;
         const struct kafka_listing *listing;
-        const struct kafka_tcp *tcp; /* its client is known */
+        const struct kafka_tcp *tcp;             /* its client is known */
+        const struct kafka_violation *violation; /* lives as long as the connection */
     };
 };
 

@@ -282,6 +282,37 @@ struct kafka_fragment *kafka_stream_fragments(const struct kafka_stream_data *da
     return fragments;
 }
 
+/* Concatenates the captured bytes of the pending pieces, which must be contiguous. */
+static void copy_pending(const struct kafka_stream_run *run, uint8_t *bytes)
+{
+    for (const struct piece *piece = list_first(&run->pending); piece != NULL;
+         piece = list_item(&run->pending, piece->in_run.next)) {
+        if (piece->bytes != NULL) {
+            memcpy(bytes + (piece->start - run->consumed), piece->bytes, captured_of(piece));
+        }
+    }
+}
+
+bool kafka_stream_copy_pending(const struct kafka_stream *stream, wmem_allocator_t *scope,
+                               struct kafka_reassembled *message)
+{
+    struct kafka_stream_run *run = list_first(&stream->runs);
+
+    if (stream->run_count != 1 || stream->discarded.count > 0 || run->consumed == run->end) {
+        return false;
+    }
+    uint32_t length = (uint32_t)(run->end - run->consumed);
+    uint8_t *bytes = wmem_alloc0(scope, length);
+    copy_pending(run, bytes);
+    *message = (struct kafka_reassembled){.length = length, .captured = length, .bytes = bytes};
+    message->fragments =
+        kafka_stream_fragments(&(struct kafka_stream_data){.run = run}, length, scope, &message->fragment_count);
+    for (uint32_t i = 0; i < message->fragment_count; i++) {
+        message->frame = MAX(message->frame, message->fragments[i].at.frame);
+    }
+    return true;
+}
+
 /* Passes the pending bytes to the framer. `last` is the last of their pieces. */
 static void frame(struct kafka_stream_run *run, const struct piece *last, const struct framer *framer)
 {
@@ -303,11 +334,7 @@ static void frame(struct kafka_stream_run *run, const struct piece *last, const 
                                      .bytes = bytes,
                                      .is_final = is_final(last)};
     if (captured > 0) {
-        for (piece = first; piece != NULL; piece = list_item(&run->pending, piece->in_run.next)) {
-            if (piece->bytes != NULL) {
-                memcpy(bytes + (piece->start - run->consumed), piece->bytes, captured_of(piece));
-            }
-        }
+        copy_pending(run, bytes);
         framer->function(framer->context, &data);
     }
     g_free(bytes);

@@ -46,6 +46,17 @@ struct kafka_fragment {
     uint32_t length;
 };
 
+/* A message that does not lie within the segment that completed it. */
+struct kafka_reassembled {
+    uint32_t frame;    /* in which it is shown */
+    uint32_t length;   /* on the wire, including the length prefix */
+    uint32_t captured; /* size of `bytes`; less than `length` if the last fragment is truncated */
+    const uint8_t *bytes;
+    const struct kafka_fragment *fragments; /* in stream order */
+    uint32_t fragment_count;
+    bool to_broker;
+};
+
 /* Contiguous bytes for the framer. They begin with those that it did not consume in the run's previous call. */
 struct kafka_stream_data {
     struct kafka_stream_run *run;
@@ -101,6 +112,13 @@ bool kafka_stream_is_in_segment(const struct kafka_stream_data *data, size_t len
 /* Returns the fragments of the next `length` bytes in stream order, allocated in `scope`, and sets `*count`. */
 struct kafka_fragment *kafka_stream_fragments(const struct kafka_stream_data *data, size_t length,
                                               wmem_allocator_t *scope, uint32_t *count);
+
+/*
+ * Copies the bytes that wait for the rest of their message into `*message`, except for its `to_broker`. Its pointers
+ * are allocated in `scope`. Returns false if there are none, or the stream has a gap or has discarded bytes.
+ */
+bool kafka_stream_copy_pending(const struct kafka_stream *stream, wmem_allocator_t *scope,
+                               struct kafka_reassembled *message);
 
 /* Returns the framer's state at the end of the stream, or NULL before the first byte. */
 const void *kafka_stream_last_state(const struct kafka_stream *stream);

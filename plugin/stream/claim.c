@@ -5,6 +5,8 @@
 
 #include "wire/fit.h"
 #include "wire/header.h"
+#include "wire/mistakes/body.h"
+#include "wire/mistakes/length.h"
 #include "wire/sasl.h"
 #include "net/connections.h"
 #include "stream/foreign.h"
@@ -28,6 +30,25 @@ static bool starts_with_valid_request(const struct kafka_call *call)
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
     return kafka_fit_known_request(&bytes) != KAFKA_FIT_NONE;
+}
+
+/* Returns whether the call starts with a request that would be valid but for one mistake (wire/mistakes/). */
+static bool starts_with_faulty_request(const struct kafka_call *call)
+{
+    int32_t length;
+
+    /* The length prefix may be wrong or missing. */
+    for (size_t start = 0; start <= MIN(call->captured, KAFKA_LENGTH_SIZE); start += KAFKA_LENGTH_SIZE) {
+        const struct kafka_cursor request = {call->data, start, call->length, call->captured};
+        if (kafka_request_has_client_id(&request) && kafka_measure_request(&request) > 0) {
+            return true;
+        }
+    }
+    if (kafka_probe_length(call, 0, &length) != KAFKA_MATCH_YES) {
+        return false;
+    }
+    const struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
+    return (kafka_find_request_readings(&bytes).kinds & 1U << KAFKA_READING_HEADER) != 0;
 }
 
 /*
@@ -69,8 +90,11 @@ bool kafka_is_first_message(const struct kafka_call *call)
     if (!kafka_is_stream_start(call, 0)) {
         return false;
     }
-    return call->connection->first_frame != 0 ||
-           (call->to_broker ? should_claim_stream_start(call) : may_be_early_response(call));
+    if (call->connection->first_frame != 0) {
+        return true;
+    }
+    return call->to_broker ? should_claim_stream_start(call) || starts_with_faulty_request(call)
+                           : may_be_early_response(call);
 }
 
 bool kafka_should_claim(struct kafka_call *call)

@@ -8,6 +8,7 @@
 #include "stream/dissector.h"
 
 #include "history/track.h"
+#include "history/violations/violation.h"
 #include "host/preferences.h"
 #include "host/subdissectors.h"
 #include "host/tcp.h"
@@ -19,7 +20,6 @@
 #include "stream/framing.h"
 #include "stream/locate.h"
 #include "stream/plaintext.h"
-#include "stream/probe.h"
 #include "stream/proxy.h"
 #include "stream/roles.h"
 #include "view/analysis/findings.h"
@@ -187,12 +187,21 @@ int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void 
     return dissect_payload(tvb, pinfo, tree, &info);
 }
 
+/* Returns whether a later pass shows the request as complete, because only its length is too large. */
+static bool is_shown_whole(const packet_info *pinfo, const struct kafka_request_start *start)
+{
+    const struct kafka_overlong *overlong = pinfo->fd->visited ? kafka_find_overlong(start->connection, true) : NULL;
+
+    return overlong != NULL && overlong->pdu.exchange == start->exchange;
+}
+
 void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     const struct kafka_request_start *start =
         kafka_find_request_start(kafka_capture, &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts});
 
-    if (start != NULL && !pinfo->flags.in_error_pkt && kafka_should_annotate(pinfo, start)) {
+    if (start != NULL && !pinfo->flags.in_error_pkt && !is_shown_whole(pinfo, start) &&
+        kafka_should_annotate(pinfo, start)) {
         kafka_request_start_show(tvb, pinfo, tree, start);
         kafka_tap_request_start(pinfo, start);
     }
@@ -232,8 +241,7 @@ int kafka_dissect_exported(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
     call.segment_sequence = message.sequence;
     call.to_broker = message.to_broker;
     call.direction = &call.connection->directions[call.to_broker ? 1 : 0];
-    bool has_length = call.captured >= KAFKA_LENGTH_SIZE;
-    if (!has_length || !kafka_is_possible_length(&call, (int32_t)kafka_load32(call.data))) {
+    if (call.captured < KAFKA_LENGTH_SIZE) {
         return call_data_dissector(message.tvb, pinfo, tree);
     }
     (void)dissect_in_order(&call);

@@ -6,6 +6,7 @@
 #include <epan/exceptions.h>
 #include <epan/show_exception.h>
 
+#include "history/violations/violation.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "net/connections.h"
@@ -13,6 +14,7 @@
 #include "stream/claim.h"
 #include "stream/framing.h"
 #include "stream/locate.h"
+#include "stream/probe.h"
 #include "stream/roles.h"
 #include "view/capture.h"
 #include "view/packet.h"
@@ -65,6 +67,7 @@ static void show_skipped(struct kafka_call *segment, const struct kafka_stream_d
         if (parts[i].at.frame == segment->pinfo->num && offset < segment->length) {
             skip.size = MIN(parts[i].length, segment->length - offset);
             kafka_show_boundary(segment, offset, &skip);
+            skip.is_intact = false;
         }
     }
 }
@@ -116,6 +119,24 @@ static void frame_messages(struct kafka_call *segment, struct kafka_call *call, 
     call->connection->is_confirmed |= direction->sync >= KAFKA_SYNC_CONFIRMED;
 }
 
+/*
+ * Returns whether buffered bytes end at their declared length inside the segment, but no message seems to follow there.
+ * The length may be too small, which only the rest of the segment can show.
+ */
+static bool needs_rest_of_segment(const struct kafka_call *segment, const struct kafka_stream_data *data)
+{
+    size_t end = data->sequence + (uint32_t)data->length - segment->sequence;
+    bool is_inside = end > 0 && end < segment->captured;
+    bool is_buffered = end < data->length && !data->is_final;
+    /* Otherwise, the segment fills a gap, and other bytes may follow these. */
+    bool is_last_run = data->state == kafka_stream_last_state(segment->connection->streams[segment->to_broker]);
+
+    if (!is_inside || !is_buffered || !is_last_run) {
+        return false;
+    }
+    return segment->connection->is_intact && kafka_can_wait(segment) && !kafka_is_identified(segment, end);
+}
+
 /* The kafka_framer. `context` is the call for the current segment, which has no tvbuff if it is only buffered. */
 static void frame(void *context, struct kafka_stream_data *data)
 {
@@ -130,6 +151,9 @@ static void frame(void *context, struct kafka_stream_data *data)
     call.can_reassemble = !data->is_final;
     if (data->bytes == NULL) {
         kafka_locate_skip_decoded(&call);
+        return;
+    }
+    if (call.tvb != NULL && needs_rest_of_segment(segment, data)) {
         return;
     }
     if (call.tvb == NULL || !kafka_locate_begin(&call)) {
@@ -241,6 +265,11 @@ static void show_stored(struct kafka_call *segment, const struct kafka_pdu *pdu)
     }
 }
 
+static bool ends_in_segment(const struct kafka_pdu *pdu, const struct kafka_call *segment)
+{
+    return pdu->sequence + pdu->size == segment->sequence + (uint32_t)segment->length;
+}
+
 /* Shows a segment in a later pass. Returns whether it has a part of a message that a later frame shows. */
 static bool revisit(struct kafka_call *segment)
 {
@@ -256,6 +285,10 @@ static bool revisit(struct kafka_call *segment)
             kafka_frame_set_pdu(segment->pinfo, connection, i);
             show_stored(segment, pdu);
         }
+    }
+    const struct kafka_overlong *overlong = kafka_find_overlong(connection, segment->to_broker);
+    if (overlong != NULL && overlong->pdu.frame == frame_number && ends_in_segment(&overlong->pdu, segment)) {
+        show_stored(segment, &overlong->pdu);
     }
     return kafka_fragments_show_links(segment->tvb, segment->pinfo, segment->tree, &range) > 0;
 }

@@ -45,8 +45,15 @@ bool kafka_is_anchor(const struct kafka_call *call, size_t offset, int32_t lengt
 /* Returns whether the message at `offset` has a client ID or, as a response, a request in flight. */
 bool kafka_is_identified(const struct kafka_call *call, size_t offset);
 
+/* Like kafka_is_identified(), whatever the length prefix is. */
+bool kafka_has_identified_header(const struct kafka_call *call, size_t offset);
+
 /* Returns whether the message fits its schema exactly if its length is taken to be `length`, whatever the prefix is. */
 bool kafka_fits_length(const struct kafka_call *call, size_t offset, int32_t length);
+
+/* Returns the length of the message according to its schema, whatever the prefix is; 0 unless it is complete and valid.
+ */
+size_t kafka_length_by_schema(const struct kafka_call *call, size_t offset);
 
 /* Returns whether the available bytes cannot be a message of this length according to the schema. */
 bool kafka_violates_schema(const struct kafka_call *call, size_t offset, int32_t length);

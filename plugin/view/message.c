@@ -40,7 +40,6 @@ struct tree_builder {
     unsigned struct_depth; /* number of structures that enclose the next field */
     uint32_t omitted;
     struct kafka_field_state field_state;
-    const char *matching_versions; /* cache for kafka_show_problem() */
     struct kafka_summary *summary; /* show->summary, which is NULL during a walk that fails */
     bool owns_summary;             /* the summary contains no text from an enclosing message */
     struct kafka_node *nodes;      /* stack of MAX_NODES entries */
@@ -616,11 +615,15 @@ static void on_tag_begin(void *context, const struct kafka_tag *tag)
     struct tree_builder *builder = context;
     tvbuff_t *tvb = builder->show->tvb;
     int size_offset = (int)(tag->offset + tag->tag_length);
-    const char *name = tag->field != NULL ? tag->field->label : "Unknown";
+    const struct kafka_field *field = tag->field != NULL ? tag->field : tag->misplaced;
+    const char *name = field != NULL ? field->label : "Unknown";
     proto_item *item = NULL;
 
     if (is_wanted(builder, hf_kafka_tagged_field)) {
         item = proto_tree_add_string(top(builder)->tree, hf_kafka_tagged_field, tvb, (int)tag->offset, 0, name);
+    }
+    if (tag->misplaced != NULL) {
+        kafka_show_misplaced_tag(builder->show, item, tag);
     }
     if (builder->visible) {
         struct kafka_node *node = push_item(builder, item, &ett_kafka_tag, top(builder)->subtree_index, name);
@@ -648,8 +651,11 @@ static void on_problem(void *context, const struct kafka_problem *problem)
 {
     struct tree_builder *builder = context;
 
+    if (problem->field != NULL && problem->field == builder->show->decoded.missing) {
+        return;
+    }
     kafka_show_problem(builder->show, builder->show->tree != NULL ? top(builder)->tree : NULL, problem,
-                       builder->captured, &builder->matching_versions);
+                       builder->captured);
 }
 
 static void on_undecoded(void *context, size_t offset, size_t length)
@@ -679,12 +685,12 @@ static const struct kafka_visitor tree_visitor = {
 static void summarize_problems(const struct tree_builder *builder)
 {
     const struct kafka_show *show = builder->show;
+    const char *mistake = show->decoded.mistake;
 
-    if (builder->matching_versions != NULL && *builder->matching_versions != '\0' && builder->owns_summary) {
-        /* Discard the summary: values decoded with the wrong version are meaningless. */
+    if (mistake != NULL && *mistake != '\0' && builder->owns_summary && show->has_failed) {
+        /* Discard the summary: values that were misread are meaningless. */
         kafka_summary_begin(show->summary, show->data, show->is_request);
-        kafka_summary_add(show->summary, wmem_strdup_printf(show->pinfo->pool, "would parse as version %s",
-                                                            builder->matching_versions));
+        kafka_summary_add(show->summary, mistake);
     } else if (show->has_failed) {
         bool has_error_code = show->api_key == KAFKA_API_API_VERSIONS && !show->is_request;
         kafka_summary_add(show->summary, has_error_code ? "unreadable after the error code" : "unreadable body");

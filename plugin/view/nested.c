@@ -8,6 +8,7 @@
 #include <wsutil/str_util.h>
 
 #include "wire/fit.h"
+#include "wire/mistakes/nested.h"
 #include "wire/nested.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
@@ -156,7 +157,7 @@ static void show_message(const struct container *container, enum kafka_nested_ki
     if (result == KAFKA_NESTED_UNKNOWN || nested.start > bytes->captured) {
         return;
     }
-    if (result == KAFKA_NESTED_MALFORMED) {
+    if (result == KAFKA_NESTED_MALFORMED && nested.missing == NULL) {
         report_malformed(container, &nested);
         return;
     }
@@ -184,6 +185,11 @@ static void show_message(const struct container *container, enum kafka_nested_ki
         report_undecoded(container,
                          wmem_strdup_printf(show.pinfo->pool, "%s declares version %d but is encoded as version %d",
                                             nested.title, nested.declared_version, nested.version));
+    }
+    if (nested.missing != NULL) {
+        const struct kafka_clause mistake = kafka_describe_early_end(&nested);
+        show.decoded.missing = nested.missing;
+        kafka_expert_add_format(show.pinfo, show.item, &ei_kafka_short, "%s", mistake.text);
     }
     struct kafka_cursor cursor = *bytes;
     cursor.offset = nested.start;

@@ -9,6 +9,8 @@
 #include "view/item/fields.h"
 #include "view/packet.h"
 #include "view/secrets.h"
+#include "wire/mistakes/body.h"
+#include "wire/mistakes/problem.h"
 
 const char *kafka_truncated_reason(const packet_info *pinfo)
 {
@@ -17,56 +19,18 @@ const char *kafka_truncated_reason(const packet_info *pinfo)
                                                    : "Incomplete message: data ends at";
 }
 
-static const char *get_field_name(const struct kafka_problem *problem)
+/* Returns a clause on the sender's mistake, or "". Cached: a message can have thousands of problems. */
+static const char *find_mistake(struct kafka_show *show, size_t captured)
 {
-    return problem->field != NULL ? problem->field->name : "a tagged field";
-}
+    struct kafka_decode_info *decoded = &show->decoded;
 
-static const char *format_index(wmem_allocator_t *scope, const struct kafka_problem *problem)
-{
-    return problem->index >= 0 ? wmem_strdup_printf(scope, "[%d]", problem->index) : "";
-}
-
-static const char *format_remaining(wmem_allocator_t *scope, const struct kafka_problem *problem)
-{
-    if (problem->remaining == 0) {
-        return "no bytes remain";
+    if (decoded->mistake == NULL && decoded->message != NULL && captured >= tvb_reported_length(show->tvb)) {
+        const struct kafka_body body = {
+            decoded->message, decoded->version, {show->data, decoded->start, captured, captured}};
+        const struct kafka_readings readings = kafka_find_versions(&body);
+        decoded->mistake = wmem_strdup(show->pinfo->pool, readings.mistake.text);
     }
-    return problem->remaining == 1 ? "1 byte remains"
-                                   : wmem_strdup_printf(scope, "%zu bytes remain", problem->remaining);
-}
-
-/*
- * Returns the other versions in which the body parses exactly ("2, 3"), or "". The most common cause of a malformed
- * body is a sender that encodes a different version than it declares.
- */
-static const char *find_matching_versions(const struct kafka_show *show, size_t captured)
-{
-    const struct kafka_message *message = show->decoded.message;
-
-    if (message == NULL || captured < tvb_reported_length(show->tvb)) {
-        return "";
-    }
-    wmem_strbuf_t *text = wmem_strbuf_new(show->pinfo->pool, "");
-    for (int version = message->versions.first; version <= message->versions.last; version++) {
-        struct kafka_cursor cursor = {show->data, show->decoded.start, captured, captured};
-        if (version != show->decoded.version &&
-            kafka_check_fit(&cursor, message, (int16_t)version) == KAFKA_WALK_COMPLETE) {
-            wmem_strbuf_append_printf(text, "%s%d", wmem_strbuf_get_len(text) == 0 ? "" : ", ", version);
-        }
-    }
-    return wmem_strbuf_get_str(text);
-}
-
-/* Returns an expert info suffix that lists the matching versions. Cached: a message can have thousands of problems. */
-static const char *format_version_hint(const struct kafka_show *show, size_t captured, const char **matching_versions)
-{
-    if (*matching_versions == NULL) {
-        *matching_versions = find_matching_versions(show, captured);
-    }
-    return **matching_versions != '\0'
-               ? wmem_strdup_printf(show->pinfo->pool, "; would parse as version %s", *matching_versions)
-               : "";
+    return decoded->mistake != NULL ? decoded->mistake : "";
 }
 
 /* Data up to this size is a length, a count or stray bytes rather than a secret, and is not masked. */
@@ -95,87 +59,60 @@ static bool is_stray(const struct kafka_show *show, const struct kafka_problem *
            problem->offset + 4 <= captured && kafka_load32(show->data + problem->offset) == 0;
 }
 
-void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured,
-                        const char **matching_versions)
+static expert_field *expert_of_length(const struct kafka_field *field)
+{
+    if (field == NULL) {
+        return &ei_kafka_bad_tag_size;
+    }
+    return field->type == KAFKA_TYPE_STRING ? &ei_kafka_bad_string_length : &ei_kafka_bad_bytes_length;
+}
+
+static expert_field *expert_of(const struct kafka_problem *problem)
+{
+    static expert_field *const by_kind[] = {
+        [KAFKA_PROBLEM_SHORT] = &ei_kafka_short,
+        [KAFKA_PROBLEM_VARINT] = &ei_kafka_bad_varint,
+        [KAFKA_PROBLEM_COUNT] = &ei_kafka_bad_array_length,
+        [KAFKA_PROBLEM_NULL] = &ei_kafka_unexpected_null,
+        [KAFKA_PROBLEM_PRESENCE] = &ei_kafka_bad_presence,
+        [KAFKA_PROBLEM_BOOLEAN] = &ei_kafka_bad_boolean,
+        [KAFKA_PROBLEM_TAG_ORDER] = &ei_kafka_bad_tag_order,
+        [KAFKA_PROBLEM_TAG_EXCESS] = &ei_kafka_pdu_length_mismatch,
+        [KAFKA_PROBLEM_TRAILING_BYTES] = &ei_kafka_pdu_length_mismatch,
+    };
+
+    return problem->kind == KAFKA_PROBLEM_LENGTH ? expert_of_length(problem->field) : by_kind[problem->kind];
+}
+
+void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured)
 {
     packet_info *pinfo = show->pinfo;
-    const char *name = get_field_name(problem);
-    const char *element = format_index(pinfo->pool, problem);
+    const struct kafka_clause description = kafka_describe_problem(problem, show->decoded.version);
     proto_item *item = add_problem_item(show, tree, problem, captured);
 
-    if (kafka_is_newer_than_schema(&show->decoded) && problem->kind != KAFKA_PROBLEM_TRUNCATED) {
+    if (problem->kind == KAFKA_PROBLEM_TRUNCATED) {
+        kafka_expert_add_format(pinfo, item, &ei_kafka_truncated, "%s %s", kafka_truncated_reason(pinfo),
+                                description.text);
+    } else if (kafka_is_newer_than_schema(&show->decoded)) {
         /* In a version newer than the schema, a mismatch does not mean that the message is malformed. */
         kafka_expert_add_format(pinfo, item, &ei_kafka_unsupported_api_version,
                                 "Unknown version %d differs from version %d here", show->decoded.declared_version,
                                 show->decoded.version);
-        return;
+    } else if (problem->kind == KAFKA_PROBLEM_TRAILING_BYTES && is_stray(show, problem, captured)) {
+        kafka_expert_add(pinfo, item, &ei_kafka_stray_bytes);
+    } else {
+        const char *mistake = find_mistake(show, captured);
+        kafka_expert_add_format(pinfo, item, expert_of(problem), "%s%s%s", description.text,
+                                *mistake != '\0' ? "; " : "", mistake);
     }
-    switch (problem->kind) {
-    case KAFKA_PROBLEM_TRUNCATED:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_truncated, "%s %s%s", kafka_truncated_reason(pinfo), name,
-                                element);
-        break;
-    case KAFKA_PROBLEM_SHORT:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_short, "Message too short: %s%s needs %" PRId64 " byte%s, %s%s",
-                                name, element, problem->declared, problem->declared == 1 ? "" : "s",
-                                format_remaining(pinfo->pool, problem),
-                                format_version_hint(show, captured, matching_versions));
-        break;
-    case KAFKA_PROBLEM_VARINT:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_varint, "Varint of %s%s is too long or too large", name,
-                                element);
-        break;
-    case KAFKA_PROBLEM_LENGTH: {
-        expert_field *ei = &ei_kafka_bad_bytes_length;
-        if (problem->field == NULL) {
-            ei = &ei_kafka_bad_tag_size;
-        } else if (problem->field->type == KAFKA_TYPE_STRING) {
-            ei = &ei_kafka_bad_string_length;
-        }
-        bool in_bounds = problem->declared > 0 && (uint64_t)problem->declared <= problem->remaining;
-        kafka_expert_add_format(
-            pinfo, item, ei, "%s%s has invalid length %" PRId64 ": %s%s", name, element, problem->declared,
-            in_bounds ? "Kafka limits strings to 32,767 bytes" : format_remaining(pinfo->pool, problem),
-            format_version_hint(show, captured, matching_versions));
-        break;
-    }
-    case KAFKA_PROBLEM_COUNT:
-        kafka_expert_add_format(
-            pinfo, item, &ei_kafka_bad_array_length, "%s%s has invalid element count %" PRId64 ": %s%s",
-            problem->field != NULL ? name : "a tag section", element, problem->declared,
-            format_remaining(pinfo->pool, problem), format_version_hint(show, captured, matching_versions));
-        break;
-    case KAFKA_PROBLEM_NULL:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_unexpected_null, "%s%s is null, which version %d does not allow",
-                                name, element, show->decoded.version);
-        break;
-    case KAFKA_PROBLEM_PRESENCE:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_presence,
-                                "Presence byte of %s is %" PRId64 ", expected -1 or 1", name, problem->declared);
-        break;
-    case KAFKA_PROBLEM_BOOLEAN:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_boolean, "Boolean %s%s is %" PRId64 ", expected 0 or 1",
-                                name, element, problem->declared);
-        break;
-    case KAFKA_PROBLEM_TAG_ORDER:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_bad_tag_order, "Tag %" PRId64 " is not in ascending order",
-                                problem->declared);
-        break;
-    case KAFKA_PROBLEM_TAG_EXCESS:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_pdu_length_mismatch,
-                                "%zu trailing byte%s in tagged field %s (size %" PRId64 ")", problem->length,
-                                problem->length == 1 ? "" : "s", name, problem->declared);
-        break;
-    case KAFKA_PROBLEM_TRAILING_BYTES:
-        if (is_stray(show, problem, captured)) {
-            kafka_expert_add(pinfo, item, &ei_kafka_stray_bytes);
-        } else {
-            kafka_expert_add_format(pinfo, item, &ei_kafka_pdu_length_mismatch,
-                                    "%zu trailing byte%s after the last field%s", problem->length,
-                                    problem->length == 1 ? "" : "s",
-                                    format_version_hint(show, captured, matching_versions));
-        }
-        break;
+}
+
+void kafka_show_misplaced_tag(const struct kafka_show *show, proto_item *item, const struct kafka_tag *tag)
+{
+    if (!kafka_is_newer_than_schema(&show->decoded) && !show->has_failed) {
+        const struct kafka_clause description = kafka_describe_misplaced_tag(tag, show->decoded.version);
+        kafka_expert_add_format(show->pinfo, item != NULL ? item : show->item, &ei_kafka_misplaced_tag, "%s",
+                                description.text);
     }
 }
 

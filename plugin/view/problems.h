@@ -8,11 +8,13 @@
 
 /*
  * Adds the expert info for a problem that the walker found. `tree` is the current subtree, or NULL; `captured` is the
- * offset at which the captured data ends. *matching_versions caches the other versions in which the body would parse
- * ("2, 3", or "" for none); initialize it to NULL for each message.
+ * offset at which the captured data ends. Fills in show->decoded.mistake if that is NULL.
  */
-void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured,
-                        const char **matching_versions);
+void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem,
+                        size_t captured);
+
+/* Adds the expert info for a tag whose `misplaced` is set. `item` is the tag's item, or NULL. */
+void kafka_show_misplaced_tag(const struct kafka_show *show, proto_item *item, const struct kafka_tag *tag);
 
 /* Reports a loopback broker address that is advertised to a remote client. */
 kafka_annotate_cb kafka_check_host;

@@ -58,8 +58,10 @@ struct search {
     const uint8_t *bytes;
     uint8_t *copy; /* masked copy, created on the first match; `bytes` then points to it */
     size_t length;
-    bool is_truncated; /* the message continues beyond `length` */
-    size_t start;      /* start of the range being scanned: one value or the entire message */
+    bool is_truncated;        /* the message continues beyond `length` */
+    bool has_unknown_secrets; /* see kafka_may_have_unknown_secrets() */
+    struct kafka_name invalid_request;
+    size_t start; /* start of the range being scanned: one value or the entire message */
     size_t end;
     const struct kafka_secrets *secrets;               /* secrets in the request, or NULL */
     const struct kafka_authentication *authentication; /* used if `secrets` is NULL; may be NULL */
@@ -82,6 +84,30 @@ static void mask_long_words(struct search *search)
     for (size_t start = search->start; start < search->end;) {
         size_t end = skip_token(search->bytes, start, search->end);
         if (end >= start + MIN_TOKEN_LENGTH || (search->is_truncated && end == search->length)) {
+            mask(search, start, end);
+        }
+        start = end + 1;
+    }
+}
+
+/* Returns whether an invalid request contains the word at `start`. True if the request is not available. */
+static bool may_be_in_request(const struct search *search, size_t start, size_t end)
+{
+    const struct kafka_name *request = &search->invalid_request;
+
+    /* A period may end the broker's sentence. */
+    if (search->bytes[end - 1] == '.') {
+        end--;
+    }
+    return request->length == 0 ||
+           ws_memmem(request->bytes, request->length, search->bytes + start, end - start) != NULL;
+}
+
+static void mask_words_of_request(struct search *search)
+{
+    for (size_t start = search->start; start < search->end;) {
+        size_t end = skip_token(search->bytes, start, search->end);
+        if (end >= start + MIN_SECRET_LENGTH && may_be_in_request(search, start, end)) {
             mask(search, start, end);
         }
         start = end + 1;
@@ -244,6 +270,9 @@ static void scan_range(struct search *search, size_t start, size_t end)
         mask_token(search, search->authentication);
     }
     mask_substrings(search);
+    if (search->has_unknown_secrets) {
+        mask_words_of_request(search);
+    }
 }
 
 static void on_leaf(void *context, const struct kafka_leaf *leaf)
@@ -317,7 +346,8 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
     }
     const struct kafka_exchange_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
     const struct kafka_secrets *secrets = state != NULL ? state->secrets : NULL;
-    if (secrets == NULL && !is_token_response(pdu, assumption)) {
+    bool has_unknown_secrets = kafka_may_have_unknown_secrets(pdu->exchange);
+    if (secrets == NULL && !has_unknown_secrets && !is_token_response(pdu, assumption)) {
         return tvb;
     }
     size_t captured = tvb_captured_length(tvb);
@@ -325,8 +355,12 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
                             .bytes = tvb_get_ptr(tvb, 0, (int)captured),
                             .length = captured,
                             .is_truncated = is_truncated(tvb, captured),
+                            .has_unknown_secrets = has_unknown_secrets,
                             .secrets = secrets,
                             .authentication = kafka_get_authentication(kafka_connection_get(pinfo), pdu)};
+    if (state != NULL) {
+        search.invalid_request = state->invalid_request;
+    }
     scan_message(&search, pdu, assumption);
     if (search.copy == NULL) {
         return tvb;

@@ -24,6 +24,9 @@ struct kafka_decode_info {
     int16_t declared_version;            /* version on the wire; may be newer than the schema */
     size_t start;                        /* offset of the body */
     enum kafka_nested_kind nested_kind;  /* set if the message is nested in a bytes field */
+    const struct kafka_field
+        *missing;        /* the field that a nested message lacks at its end, or NULL; nested.c reports it */
+    const char *mistake; /* explains its problems (wire/mistakes/body.h); NULL until that is needed */
 };
 
 /* Context for showing one message. A nested message uses a modified copy of its parent's context. */

@@ -11,6 +11,7 @@ struct corruption {
     const struct kafka_broker_peer *broker; /* NULL in a log file */
     int64_t offset;                         /* of the first batch, or -1 */
     const char *reason;                     /* why the first batch is corrupt */
+    struct kafka_clause mistake;            /* of the first batch's encoder */
     int64_t count;
     struct kafka_evidence evidence;
 };
@@ -20,6 +21,7 @@ struct input {
     int64_t identity;              /* the checksum if it was produced, otherwise the offset */
     int64_t offset;                /* -1 if unknown */
     const char *reason;            /* from kafka_entries_corruption(); only for BAD_BATCH */
+    struct kafka_clause mistake;
     enum defect defect;
 };
 
@@ -41,6 +43,7 @@ static void process(void *context, const void *data)
         corruption->broker = input->batch.connection != NULL ? &input->batch.connection->broker : NULL;
         corruption->offset = input->offset;
         corruption->reason = input->reason;
+        corruption->mistake = input->mistake;
     }
     key.number = input->identity;
     if (kafka_lru_add(state->counted, &key)) {
@@ -83,7 +86,7 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     const struct kafka_record_set_entry *entry = &entries->entry;
     bool is_legacy = entry->kind == KAFKA_ENTRY_LEGACY_RECORD;
     struct input input = {kafka_occurrence_in(message, entries->set->partition), .offset = -1,
-                          .reason = kafka_entries_corruption(entries)};
+                          .reason = kafka_entries_corruption(entries), .mistake = kafka_entries_mistake(entries)};
 
     if (entries->set->origin == KAFKA_SET_PRODUCE) {
         input.identity = is_legacy ? entry->legacy_record.crc : entry->batch.crc;
@@ -135,6 +138,10 @@ static void report_corruption(const void *context, struct kafka_finding_report *
         finding->advice = key->client != NULL          ? KAFKA_ADVICE_CORRUPT_BATCH_PRODUCED
                           : corruption->broker == NULL ? KAFKA_ADVICE_CORRUPT_BATCH_FILE
                                                        : finding->advice;
+        if (!kafka_clause_is_empty(&corruption->mistake)) {
+            kafka_finding_explain(report, finding, "%s", kafka_capitalize(report, corruption->mistake.text));
+            finding->advice = KAFKA_ADVICE_CORRUPT_BATCH_ENCODER;
+        }
         finding->offset = corruption->offset;
         finding->count = corruption->count;
         finding->broker = kafka_finding_broker_id(report, corruption->broker);

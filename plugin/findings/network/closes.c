@@ -222,7 +222,8 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
                         kafka_link_end(link), idle_before_burst(link)};
     bool is_closed = link->closed.frame != 0 && !link->closed.by_client;
 
-    if (link->is_foreign || link->tcp->tls_failure != NULL || link->tcp->talker == NULL || is_stale(link)) {
+    if (kafka_link_has_invalid_data(link) || link->tcp->tls_failure != NULL || link->tcp->talker == NULL ||
+        is_stale(link)) {
         return drop;
     }
     if (kafka_flow_stuck_time(link->client) > 0 && (!is_closed || link->closed.frame > link->client->progress.frame)) {

@@ -36,6 +36,7 @@ static struct kafka_link make_link(const struct kafka_model *model, const struct
         .closed = closed,
         .is_encrypted = is_encrypted,
         .is_foreign = tcp->messages == 0 && request == NULL && !is_encrypted && client->has_preamble && !ends_at_header,
+        .violation = tcp->connection != NULL ? kafka_unresolved_violation(tcp->connection) : NULL,
     };
 }
 
@@ -96,8 +97,9 @@ bool kafka_link_is_rejected(const struct kafka_link *link)
 
     /* Exclude a TLS client at a plaintext listener, which the authentication detector reports. */
     return !(link->tcp->tls_failure != NULL && server->is_plaintext) && link->server->syn.frame != 0 &&
-           link->closed.frame != 0 && !link->closed.by_client && link->server->sent.end <= 1 && !link->is_foreign &&
-           kafka_drops_frame(&link->tcp->drops) == 0 && kafka_link_large_request(link) == NULL &&
+           link->closed.frame != 0 && !link->closed.by_client && link->server->sent.end <= 1 &&
+           !kafka_link_has_invalid_data(link) && kafka_drops_frame(&link->tcp->drops) == 0 &&
+           kafka_link_large_request(link) == NULL &&
            (link->tcp->talker != NULL || kafka_time_between(&link->tcp->first.time, &link->closed.time) < MIN_IDLE);
 }
 

@@ -20,9 +20,16 @@ struct kafka_link {
     const struct kafka_client *sender;         /* of the latest such request, or NULL */
     struct kafka_broker broker;
     struct kafka_close_info closed;
-    bool is_encrypted; /* TLS that was not decrypted */
-    bool is_foreign;   /* the client began with neither Kafka nor TLS */
+    bool is_encrypted;                       /* TLS that was not decrypted */
+    bool is_foreign;                         /* the client began with neither Kafka nor TLS */
+    const struct kafka_violation *violation; /* from kafka_unresolved_violation() */
 };
+
+/* Returns whether invalid data explains the end of the link, so that the broker and the network are not to blame. */
+static inline bool kafka_link_has_invalid_data(const struct kafka_link *link)
+{
+    return link->is_foreign || link->violation != NULL;
+}
 
 /* Links in the order of their first packets. */
 struct kafka_links {

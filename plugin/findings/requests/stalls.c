@@ -424,8 +424,10 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     const struct kafka_close_info close = kafka_tcp_close_info(connection);
 
     if (exchange != NULL && exchange->identity != NULL && exchange->partial_response != NULL &&
-        exchange->is_first_of_version && close.by_client && close.effective_frame > exchange->response_frame &&
-        connection->tcp->client->syn.frame != 0 && kafka_api_find(exchange->api_key) != NULL) {
+        exchange->is_first_of_version &&
+        kafka_find_unanswered_reason(exchange, connection, &close) == KAFKA_UNANSWERED_CLOSED_BY_CLIENT &&
+        close.effective_frame > exchange->response_frame && connection->tcp->client->syn.frame != 0 &&
+        kafka_api_find(exchange->api_key) != NULL) {
         add_timeout(map, &(struct request_wait){connection, exchange, .end = {close.frame, close.time}}, 0);
     }
 }

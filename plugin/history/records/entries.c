@@ -14,8 +14,10 @@ bool kafka_entries_next(struct kafka_entries *entries)
 {
     struct kafka_record_set_entry *entry = &entries->entry;
     enum kafka_set_origin origin = entries->set->origin;
+    size_t *searched = &entries->reader->budget.searched;
 
-    if (kafka_record_set_next(&entries->cursor, entry) == KAFKA_ITEM_END) {
+    if (kafka_record_set_next_corrected(&entries->cursor, origin != KAFKA_SET_PRODUCE, searched, entry) ==
+        KAFKA_ITEM_END) {
         return false;
     }
     bool has_bad_length = entry->status != KAFKA_ITEM_COMPLETE &&
@@ -64,6 +66,25 @@ const char *kafka_entries_corruption(const struct kafka_entries *entries)
         return NULL;
     }
     return entries->is_read ? entries->reader->corruption : kafka_reader_explain_check(&entries->entry);
+}
+
+struct kafka_clause kafka_entries_mistake(const struct kafka_entries *entries)
+{
+    const struct kafka_record_set_entry *entry = &entries->entry;
+    struct kafka_reader *reader = entries->reader;
+    struct kafka_clause mistake = {""};
+    bool is_valid;
+
+    if (entries->is_read) {
+        kafka_clause_append(&mistake, "%s", reader->mistake != NULL ? reader->mistake : "");
+    } else if (kafka_entry_has_wrong_length(entry)) {
+        mistake = kafka_name_batch_length_mistake(&entry->batch);
+    } else if (entry->captured == entry->size &&
+               kafka_reader_verify_crc(reader, entry, entries->cursor.data, &is_valid) && !is_valid) {
+        mistake =
+            kafka_name_checksum_mistake(entries->cursor.data + entry->offset, entry->size, &reader->budget.searched);
+    }
+    return mistake;
 }
 
 const struct kafka_rejection *kafka_entries_rejection(const struct kafka_entries *entries)

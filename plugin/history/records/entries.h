@@ -4,6 +4,7 @@
 #define KAFKA_HISTORY_RECORDS_ENTRIES_H
 
 #include "history/records/sets.h"
+#include "wire/mistakes/batch.h"
 #include "wire/record/reader.h"
 
 /* The arguments of kafka_entries_read(). */
@@ -44,6 +45,9 @@ void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record
 
 /* Returns a static clause on why the current entry is corrupt, or NULL if it is not. */
 const char *kafka_entries_corruption(const struct kafka_entries *entries);
+
+/* Names the encoder's mistake in an entry whose result is KAFKA_READ_CORRUPT. The result is empty if none fits. */
+struct kafka_clause kafka_entries_mistake(const struct kafka_entries *entries);
 
 /* Returns the rule that the current entry breaks if it is produced, or NULL. Some need kafka_entries_read() first. */
 const struct kafka_rejection *kafka_entries_rejection(const struct kafka_entries *entries);

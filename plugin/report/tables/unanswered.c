@@ -101,7 +101,15 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
     const struct kafka_close_info closed = kafka_tcp_close_info(request->connection);
     const struct kafka_tcp *tcp = request->connection->tcp;
     const struct kafka_icmp *icmp = tcp != NULL ? kafka_tcp_pending_icmp(tcp->client) : NULL;
+    const struct kafka_violation *violation = kafka_unresolved_violation(request->connection);
+    enum kafka_unanswered_reason reason = kafka_find_unanswered_reason(request->exchange, request->connection, &closed);
 
+    if (reason == KAFKA_UNANSWERED_VIOLATION) {
+        const char *name = kafka_violation_name(violation);
+        return closed.description != NULL ? wmem_strdup_printf(scope, "%s by the %s after %s", closed.description,
+                                                               kafka_close_side(&closed), name)
+                                          : wmem_strdup_printf(scope, "pending after %s", name);
+    }
     if (request->is_start) {
         return wmem_strdup_printf(scope, "request incomplete; %s by the %s", closed.description,
                                   kafka_close_side(&closed));
@@ -113,7 +121,7 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
                                         kafka_close_side(&closed))
                    : "response incomplete";
     }
-    switch (kafka_find_unanswered_reason(request->exchange, request->connection, &closed)) {
+    switch (reason) {
     case KAFKA_UNANSWERED_OTHER_PROTOCOL:
         return wmem_strdup_printf(scope, "answered by %s", request->connection->foreign);
     case KAFKA_UNANSWERED_NOT_CAPTURED:
@@ -123,6 +131,7 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
     case KAFKA_UNANSWERED_CLOSED_BY_BROKER:
     case KAFKA_UNANSWERED_CLOSED_BY_CLIENT:
         return wmem_strdup_printf(scope, "%s by the %s", closed.description, kafka_close_side(&closed));
+    case KAFKA_UNANSWERED_VIOLATION:
     case KAFKA_UNANSWERED_PENDING:
         break;
     }

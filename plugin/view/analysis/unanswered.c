@@ -72,13 +72,30 @@ static void show_end(struct kafka_show *show, const struct kafka_close_info *end
     }
 }
 
+static void show_violation(packet_info *pinfo, proto_item *item, const struct kafka_violation *violation,
+                           const struct kafka_close_info *ending)
+{
+    const char *name = kafka_violation_name(violation);
+
+    if (ending->description == NULL) {
+        kafka_expert_add_format(pinfo, item, &ei_not_yet, "No response after %s in frame %u", name,
+                                violation->at.frame);
+        return;
+    }
+    kafka_expert_add_format(pinfo, item, ending->by_client ? &ei_closed_by_client : &ei_closed_by_broker,
+                            "The %s %s the connection after %s in frame %u", kafka_close_side(ending),
+                            ending->description, name, violation->at.frame);
+}
+
 void kafka_unanswered_show(struct kafka_show *show)
 {
     const struct kafka_exchange *exchange = show->pdu->exchange;
     const struct kafka_connection *connection = kafka_connection_get(show->pinfo);
     const struct kafka_close_info ending = kafka_tcp_close_info(connection);
     enum kafka_unanswered_reason reason = kafka_find_unanswered_reason(exchange, connection, &ending);
-    int hf = reason == KAFKA_UNANSWERED_PENDING ? hf_no_response_yet : hf_kafka_no_response;
+    bool is_pending =
+        reason == KAFKA_UNANSWERED_PENDING || (reason == KAFKA_UNANSWERED_VIOLATION && ending.description == NULL);
+    int hf = is_pending ? hf_no_response_yet : hf_kafka_no_response;
     proto_item *item = proto_tree_add_boolean(show->tree, hf, show->tvb, 0, 0, true);
 
     proto_item_set_generated(item);
@@ -92,6 +109,9 @@ void kafka_unanswered_show(struct kafka_show *show)
         break;
     case KAFKA_UNANSWERED_NOT_DECRYPTED:
         kafka_expert_add(show->pinfo, item, &ei_not_decrypted);
+        break;
+    case KAFKA_UNANSWERED_VIOLATION:
+        show_violation(show->pinfo, item, kafka_unresolved_violation(connection), &ending);
         break;
     case KAFKA_UNANSWERED_CLOSED_BY_BROKER:
         kafka_expert_add_format(show->pinfo, item, &ei_closed_by_broker, "%s, without a response%s",
@@ -160,7 +180,7 @@ static void append_close(const struct kafka_show *show, const struct kafka_close
     int64_t waited = long_wait_ms(show->pinfo, ending);
 
     /* Clients routinely abandon their last Fetch on shutdown; only a long wait indicates a timeout. */
-    if (ending->by_client && waited == 0) {
+    if (ending->description == NULL || (ending->by_client && waited == 0)) {
         return;
     }
     kafka_text_string(line, ", connection ");
@@ -182,6 +202,7 @@ void kafka_unanswered_append_reason(const struct kafka_show *show, struct kafka_
         kafka_text_string(line, ", answered by ");
         kafka_text_string(line, connection->foreign);
         break;
+    case KAFKA_UNANSWERED_VIOLATION:
     case KAFKA_UNANSWERED_CLOSED_BY_BROKER:
     case KAFKA_UNANSWERED_CLOSED_BY_CLIENT:
         append_close(show, &ending, line);

@@ -39,6 +39,12 @@ expert_field ei_kafka_loopback_host = EI_INIT;
 expert_field ei_kafka_no_brokers = EI_INIT;
 expert_field ei_kafka_bad_length = EI_INIT;
 expert_field ei_kafka_wrong_length = EI_INIT;
+expert_field ei_kafka_wrong_header = EI_INIT;
+expert_field ei_kafka_wrong_correlation_id = EI_INIT;
+expert_field ei_kafka_response_to_acks_zero = EI_INIT;
+expert_field ei_kafka_misplaced_tag = EI_INIT;
+expert_field ei_kafka_not_a_message = EI_INIT;
+expert_field ei_kafka_assumed_reading = EI_INIT;
 expert_field ei_kafka_other_protocol = EI_INIT;
 expert_field ei_kafka_continuation = EI_INIT;
 expert_field ei_kafka_items_omitted = EI_INIT;
@@ -93,6 +99,19 @@ void kafka_expert_register(int proto)
         {&ei_kafka_bad_length, {"kafka.bad_length", PI_MALFORMED, PI_ERROR, "Invalid message length", EXPFILL}},
         {&ei_kafka_wrong_length,
          {"kafka.wrong_length", PI_MALFORMED, PI_ERROR, "Length prefix does not match the message", EXPFILL}},
+        {&ei_kafka_wrong_header,
+         {"kafka.wrong_header", PI_MALFORMED, PI_ERROR, "Wrong header for this API version", EXPFILL}},
+        {&ei_kafka_wrong_correlation_id,
+         {"kafka.wrong_correlation_id", PI_PROTOCOL, PI_ERROR, "The correlation ID matches no pending request",
+          EXPFILL}},
+        {&ei_kafka_response_to_acks_zero,
+         {"kafka.response_to_acks_zero", PI_PROTOCOL, PI_ERROR, "Response to a request with acks=0", EXPFILL}},
+        {&ei_kafka_misplaced_tag,
+         {"kafka.tag_not_allowed", PI_PROTOCOL, PI_ERROR, "The tagged field belongs to another version", EXPFILL}},
+        {&ei_kafka_not_a_message,
+         {"kafka.not_a_message", PI_MALFORMED, PI_ERROR, "Data is not a Kafka message", EXPFILL}},
+        {&ei_kafka_assumed_reading,
+         {"kafka.assumed", PI_ASSUMPTION, PI_NOTE, "Invalid data is shown as its sender probably meant it", EXPFILL}},
         {&ei_kafka_other_protocol,
          {"kafka.other_protocol", PI_PROTOCOL, PI_WARN, "Data from another protocol", EXPFILL}},
         {&ei_kafka_continuation,

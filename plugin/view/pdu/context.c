@@ -3,7 +3,10 @@
 
 #include "view/pdu/context.h"
 
+#include <string.h>
+
 #include "wire/fit.h"
+#include "wire/mistakes/problem.h"
 #include "history/exchange_state.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
@@ -17,6 +20,7 @@
 #include "view/message.h"
 #include "view/problems.h"
 #include "view/secrets.h"
+#include "view/summary/summary.h"
 #include "host/tree.h"
 
 proto_item *kafka_pdu_add_int(struct kafka_pdu_view *view, int hf, size_t offset, size_t length, int32_t value)
@@ -91,6 +95,80 @@ void kafka_pdu_check_version(struct kafka_pdu_view *view, proto_item *item, cons
     }
 }
 
+/*
+ * Returns whether to show a message under its only reading. A change to one field is too weak a guess, and a request
+ * whose parse does not fail is shown as the broker reads it.
+ */
+static bool is_assumed(const struct kafka_pdu *pdu, const struct kafka_readings *readings)
+{
+    if (readings->count != 1 || readings->first.kind == KAFKA_READING_FIELD) {
+        return false;
+    }
+    return readings->first.kind == KAFKA_READING_HEADER || pdu->valid_size != 0;
+}
+
+void kafka_pdu_find_readings(struct kafka_pdu_view *view)
+{
+    const struct kafka_pdu *pdu = view->show.pdu;
+    const struct kafka_cursor bytes = kafka_pdu_view_bytes(view);
+
+    if (!pdu->is_invalid) {
+        return;
+    }
+    struct kafka_readings *readings = wmem_new(view->show.pinfo->pool, struct kafka_readings);
+    *readings = kafka_find_readings(
+        &bytes, (struct kafka_message_type){view->api, view->version, view->show.is_request, pdu->has_wrong_id});
+    view->readings = readings;
+    view->show.decoded.mistake = readings->mistake.text;
+    if (is_assumed(pdu, readings)) {
+        view->reading = &readings->first;
+        view->cursor.offset = view->reading->header.fields_end;
+    }
+}
+
+/* Reports the mistake that view->reading corrects, at the bytes where it first shows. */
+static void show_corrected_mistake(struct kafka_pdu_view *view)
+{
+    struct kafka_show *show = &view->show;
+    const struct kafka_cursor bytes = kafka_pdu_view_bytes(view);
+    struct kafka_body body;
+
+    bool has_valid_header = show->is_request ? kafka_find_request_body(&bytes, &body)
+                                             : kafka_find_response_body(&bytes, view->api, view->version, &body);
+    if (view->reading->kind != KAFKA_READING_HEADER && has_valid_header) {
+        const struct kafka_defect defect = kafka_find_defect(&body);
+        show->decoded.version = body.version;
+        kafka_show_problem(show, show->tree, &defect.problem, bytes.captured);
+    } else {
+        size_t size = view->cursor.offset - view->header_offset;
+        proto_item *item =
+            proto_tree_add_item(show->tree, hf_kafka_problem, show->tvb, (int)view->header_offset, (int)size, ENC_NA);
+        kafka_expert_add_format(show->pinfo, item, &ei_kafka_wrong_header, "%s",
+                                kafka_clause_capitalize(view->readings->mistake).text);
+    }
+    kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_assumed_reading, "Decoded %s (assumed)",
+                            show->decoded.mistake + strlen(KAFKA_WOULD_PARSE));
+}
+
+static void show_assumed_body(struct kafka_pdu_view *view, const struct kafka_message *schema)
+{
+    struct kafka_show *show = &view->show;
+    const struct kafka_reading *reading = view->reading;
+
+    show_corrected_mistake(view);
+    show->decoded.message = reading->kind == KAFKA_READING_ENCODING ? &reading->layout : schema;
+    show->decoded.version = reading->version;
+    show->decoded.declared_version = view->version;
+    show->decoded.start = view->cursor.offset;
+    /* After a wrong header, the body is exactly what its version calls for. */
+    show->has_failed = reading->kind != KAFKA_READING_HEADER;
+    kafka_pdu_end_header(view);
+    kafka_show_body(show, &view->cursor);
+    if (!show->has_failed && show->summary != NULL) {
+        kafka_summary_add(show->summary, show->decoded.mistake);
+    }
+}
+
 void kafka_pdu_show_header_version(struct kafka_pdu_view *view, uint8_t version)
 {
     if (kafka_pdu_wants(view, hf_kafka_header_version)) {
@@ -101,11 +179,16 @@ void kafka_pdu_show_header_version(struct kafka_pdu_view *view, uint8_t version)
 
 void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message *message, int16_t version)
 {
+    if (view->reading != NULL) {
+        show_assumed_body(view, message);
+        return;
+    }
     view->show.decoded = (struct kafka_decode_info){
         .message = kafka_fit_layout(&view->cursor, message, version),
         .version = version,
         .declared_version = view->version,
         .start = view->cursor.offset,
+        .mistake = view->readings != NULL ? view->readings->mistake.text : NULL,
     };
     if (view->show.is_inner || view->version != version) {
         /* The first pass has not checked this body. A newer version may end with more fields, like a request. */

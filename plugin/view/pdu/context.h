@@ -5,6 +5,7 @@
 
 #include "wire/guess.h"
 #include "wire/header.h"
+#include "wire/mistakes/body.h"
 #include "history/inference.h"
 #include "view/item/fields.h"
 #include "wire/text/builder.h"
@@ -24,13 +25,21 @@ struct kafka_pdu_view {
     const struct kafka_api *api;               /* NULL if unknown */
     int16_t version;                           /* API version from the request, or the assumed one */
     struct kafka_text title;
-    proto_item *last_header_item; /* last tree item before the body, or NULL */
+    proto_item *last_header_item;          /* last tree item before the body, or NULL */
+    const struct kafka_readings *readings; /* of an invalid message; NULL for a valid or forwarded one */
+    const struct kafka_reading *reading;   /* the one of `readings` with which the message is shown, or NULL */
 };
 
 /* Returns whether a header field is wanted. Fast in the common case that none is. */
 static inline bool kafka_pdu_wants(const struct kafka_pdu_view *view, int hf)
 {
     return view->wants_header && kafka_is_visible_or_referenced(&view->show, hf);
+}
+
+/* Returns a cursor over the whole message, positioned at its header. */
+static inline struct kafka_cursor kafka_pdu_view_bytes(const struct kafka_pdu_view *view)
+{
+    return (struct kafka_cursor){view->cursor.data, view->header_offset, view->cursor.limit, view->cursor.captured};
 }
 
 /* Add a header field, either backed by bytes or generated. Return its item, or the PDU's item if it is not wanted. */
@@ -45,6 +54,12 @@ void kafka_pdu_end_header(struct kafka_pdu_view *view);
 
 /* Adds an expert info to `item` if `message` has no schema for the PDU's version. view->api must not be NULL. */
 void kafka_pdu_check_version(struct kafka_pdu_view *view, proto_item *item, const struct kafka_message *message);
+
+/*
+ * Sets view->readings and view->reading if the message is invalid. Call once the API and version are known. If there is
+ * a reading, moves the cursor to the end of the header's fields according to it.
+ */
+void kafka_pdu_find_readings(struct kafka_pdu_view *view);
 
 /* Adds the generated field kafka.header_version, if wanted. */
 void kafka_pdu_show_header_version(struct kafka_pdu_view *view, uint8_t version);

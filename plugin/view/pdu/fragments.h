@@ -8,17 +8,6 @@
 #include "history/connection.h"
 #include "net/reassembly.h"
 
-/* A message that does not lie within the segment that completed it. */
-struct kafka_reassembled {
-    uint32_t frame;    /* in which it is shown */
-    uint32_t length;   /* on the wire, including the length prefix */
-    uint32_t captured; /* size of `bytes`; less than `length` if the last fragment is truncated */
-    const uint8_t *bytes;
-    const struct kafka_fragment *fragments; /* in stream order */
-    uint32_t fragment_count;
-    bool to_broker;
-};
-
 /* The sequence numbers of some bytes in the current frame. */
 struct kafka_segment_range {
     const struct kafka_connection *connection;

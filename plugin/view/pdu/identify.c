@@ -14,9 +14,13 @@ static void identify_unmatched(struct kafka_pdu_view *view)
     packet_info *pinfo = view->show.pinfo;
     const struct kafka_assumption *assumption = view->assumption;
 
-    kafka_text_string(&view->title, view->show.pdu != NULL && view->show.pdu->is_early
-                                        ? "Response (captured before its request)"
-                                        : "Response (request not captured)");
+    if (view->show.pdu->has_wrong_id) {
+        kafka_text_string(&view->title, "Response (no such request)");
+    } else if (view->show.pdu->is_early) {
+        kafka_text_string(&view->title, "Response (captured before its request)");
+    } else {
+        kafka_text_string(&view->title, "Response (request not captured)");
+    }
     kafka_text_begin(&view->title);
     if (assumption != NULL && assumption->count <= MAX_TITLE_CANDIDATES) {
         kafka_text_string(&view->title, ": ");
@@ -55,4 +59,7 @@ void kafka_pdu_identify(struct kafka_pdu_view *view)
         return;
     }
     kafka_title_append(&view->title, pinfo->pool, view->show.api_key, view->version, is_request);
+    if (view->show.pdu->has_wrong_id) {
+        kafka_text_string(&view->title, " (assumed)");
+    }
 }

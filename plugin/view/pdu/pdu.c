@@ -5,6 +5,7 @@
 
 #include "net/copies.h"
 #include "history/inference.h"
+#include "history/violations/violation.h"
 #include "history/forwarded.h"
 #include "history/exchange_state.h"
 #include "view/item/expert.h"
@@ -37,6 +38,10 @@ static void show_token(struct kafka_pdu_view *view)
 {
     struct kafka_span token = {.offset = view->cursor.offset, .length = kafka_remaining(&view->cursor)};
 
+    if (view->show.pdu->is_invalid) {
+        kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_not_a_message, "Not a request: %s",
+                                KAFKA_SASL_HANDSHAKE_RULE);
+    }
     kafka_pdu_end_header(view);
     kafka_sasl_show(&view->show, view->show.tree, &token);
 }
@@ -99,12 +104,23 @@ static void show_length(struct kafka_pdu_view *view)
     proto_item *item = kafka_pdu_add_int(view, hf_kafka_len, 0, KAFKA_LENGTH_SIZE, (int32_t)length);
 
     /* The sizes differ only if framing found the length prefix to be wrong. */
-    if (size >= KAFKA_LENGTH_SIZE && size - KAFKA_LENGTH_SIZE != length) {
+    if (size < KAFKA_LENGTH_SIZE || size - KAFKA_LENGTH_SIZE == length) {
+        return;
+    }
+    if (!view->show.pdu->has_wrong_length) {
         kafka_expert_add_format(
             view->show.pinfo, item, &ei_kafka_wrong_length,
             "Length prefix of %u bytes does not match the message or the data after it; assuming %u bytes", length,
             size - KAFKA_LENGTH_SIZE);
+        return;
     }
+    const struct kafka_cursor bytes = kafka_pdu_view_bytes(view);
+    const struct kafka_clause mistake = kafka_explain_length(view->show.pdu, &bytes);
+    uint32_t limit = view->show.is_request ? kafka_options().max_request_size : kafka_options().max_response_size;
+    kafka_expert_add_format(view->show.pinfo, item, length > limit ? &ei_kafka_bad_length : &ei_kafka_wrong_length,
+                            "%s", kafka_clause_capitalize(mistake).text);
+    kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_assumed_reading,
+                            "Assuming a length of %u bytes", size - KAFKA_LENGTH_SIZE);
 }
 
 static void show_message(struct kafka_pdu_view *view)
@@ -138,6 +154,10 @@ static void add_info(const struct kafka_pdu_view *view, struct kafka_summary *su
     kafka_text_put(&line, view->title.bytes, view->title.used);
     kafka_text_begin(&line);
     kafka_text_string(&line, kafka_summary_end(summary));
+    if (view->show.pdu->has_wrong_length) {
+        kafka_text_begin(&line);
+        kafka_text_string(&line, ", wrong length");
+    }
     if (kafka_request_is_unanswered(view)) {
         kafka_text_begin(&line);
         kafka_unanswered_append_reason(&view->show, &line);

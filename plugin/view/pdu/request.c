@@ -3,7 +3,9 @@
 
 #include "view/pdu/request.h"
 
+#include "history/violations/violation.h"
 #include "wire/schema/removed.h"
+#include "view/packet.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "view/item/string_fields.h"
@@ -13,6 +15,7 @@
 #include "view/message.h"
 #include "host/preferences.h"
 #include "view/problems.h"
+#include "view/secrets.h"
 
 /* Reports, once per connection, an API version that a later Kafka release removed (KIP-896). */
 static void check_removed_version(struct kafka_pdu_view *view, proto_item *item)
@@ -33,6 +36,14 @@ static void check_removed_version(struct kafka_pdu_view *view, proto_item *item)
                                 : "");
 }
 
+static bool has_misread_client_id(const struct kafka_pdu_view *view)
+{
+    const struct kafka_cursor bytes = kafka_pdu_view_bytes(view);
+    bool is_corrected = view->reading != NULL && view->reading->kind == KAFKA_READING_HEADER;
+
+    return !is_corrected && kafka_pdu_has_misread_client_id(view->show.pdu, &bytes);
+}
+
 /* Shows the client ID, or an expert info if it could not be parsed. */
 static void show_client_id(struct kafka_pdu_view *view)
 {
@@ -41,7 +52,10 @@ static void show_client_id(struct kafka_pdu_view *view)
     proto_item *item = view->show.item;
 
     kafka_identity_mark_shown(&view->show, KAFKA_IDENTITY_CLIENT_ID);
-    if (view->header.client_id_status == KAFKA_OK) {
+    if (has_misread_client_id(view)) {
+        kafka_add_raw(view->show.pinfo, view->show.tree, hf_kafka_undecoded, view->show.tvb, value->offset,
+                      value->length);
+    } else if (view->header.client_id_status == KAFKA_OK) {
         if (kafka_shows_string_lengths() && kafka_is_wanted(&view->show, hf_kafka_bytes_length)) {
             kafka_add_bytes_length(view->show.tree, view->show.tvb, "Client ID", offset, value);
         }
@@ -58,10 +72,12 @@ static void show_client_id(struct kafka_pdu_view *view)
         kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_short,
                                 "Message too short: it ends inside the header");
     } else {
+        const char *mistake = view->readings != NULL ? view->readings->mistake.text : "";
         item = proto_tree_add_item(view->show.tree, hf_kafka_problem, view->show.tvb, (int)offset, 2, ENC_NA);
         kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_bad_string_length,
-                                "The client ID has invalid length %d: %zu bytes remain",
-                                (int16_t)kafka_load16(view->show.data + offset), kafka_remaining(&view->cursor) - 2);
+                                "The client ID has invalid length %d: %zu bytes remain%s%s",
+                                (int16_t)kafka_load16(view->show.data + offset), kafka_remaining(&view->cursor) - 2,
+                                *mistake != '\0' ? "; " : "", mistake);
     }
 }
 
@@ -71,6 +87,18 @@ bool kafka_request_is_unanswered(const struct kafka_pdu_view *view)
 
     return view->show.pinfo->fd->visited && view->show.is_request && exchange != NULL &&
            exchange->response_frame == 0 && exchange->expects_response;
+}
+
+/* Returns the response to the request if it has a length that is too large, and was therefore never completed. */
+static const struct kafka_overlong *find_overlong_response(const struct kafka_pdu_view *view)
+{
+    const struct kafka_exchange *exchange = view->show.pdu->exchange;
+
+    if (exchange->partial_response == NULL) {
+        return NULL;
+    }
+    const struct kafka_overlong *overlong = kafka_find_overlong(kafka_connection_get(view->show.pinfo), false);
+    return overlong != NULL && overlong->pdu.exchange == exchange ? overlong : NULL;
 }
 
 static void show_request_links(struct kafka_pdu_view *view)
@@ -85,15 +113,20 @@ static void show_request_links(struct kafka_pdu_view *view)
     if (!view->show.pinfo->fd->visited) {
         return;
     }
-    if (exchange->response_frame != 0 && kafka_pdu_wants(view, hf_kafka_response_frame)) {
+    const struct kafka_overlong *overlong = find_overlong_response(view);
+    uint32_t response_frame = overlong != NULL ? overlong->pdu.frame : exchange->response_frame;
+    if (response_frame != 0 && kafka_pdu_wants(view, hf_kafka_response_frame)) {
         proto_item_set_generated(
-            kafka_add_uint(view->show.tree, hf_kafka_response_frame, view->show.tvb, 0, 0, exchange->response_frame));
+            kafka_add_uint(view->show.tree, hf_kafka_response_frame, view->show.tvb, 0, 0, response_frame));
+    }
+    if (overlong != NULL) {
+        return;
     }
     if (exchange->partial_response != NULL) {
         kafka_unanswered_show_partial(&view->show, exchange->partial_response);
     } else if (kafka_request_is_unanswered(view)) {
         kafka_unanswered_show(&view->show);
-    } else if (!exchange->expects_response) {
+    } else if (!exchange->expects_response && response_frame == 0) {
         kafka_unanswered_show_rejection(&view->show);
     }
 }
@@ -141,7 +174,15 @@ void kafka_request_show(struct kafka_pdu_view *view)
     }
     kafka_pdu_check_version(view, items.version, header->api->request);
     check_removed_version(view, items.version);
-    if (header->version > 0) {
+    kafka_pdu_find_readings(view);
+    if (view->reading != NULL) {
+        view->header.version = (uint8_t)view->reading->header.version;
+        view->header.client_id = view->reading->header.client_id;
+        view->header.client_id_status = KAFKA_OK;
+    }
+    bool lacks_client_id =
+        view->reading != NULL && view->reading->header.fields_end == view->header_offset + KAFKA_REQUEST_FIXED_SIZE;
+    if (header->version > 0 && !lacks_client_id) {
         show_client_id(view);
     }
     bool header_complete = header->client_id_status == KAFKA_OK;

@@ -3,6 +3,8 @@
 
 #include "view/pdu/response.h"
 
+#include "history/violations/pairing.h"
+#include "history/violations/violation.h"
 #include "net/time.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
@@ -59,8 +61,11 @@ static proto_item *show_exchange(struct kafka_pdu_view *view, const struct kafka
 static void show_response_body(struct kafka_pdu_view *view)
 {
     int16_t version = kafka_clamp_version(view->api->response, view->version);
-    int16_t body_version = kafka_response_body_version(&view->cursor, view->api, version);
+    int16_t body_version = version;
 
+    if (view->reading == NULL) {
+        body_version = kafka_response_body_version(&view->cursor, view->api, version);
+    }
     if (body_version != version) {
         proto_item *item =
             proto_tree_add_int(view->show.tree, hf_kafka_body_version, view->show.tvb, (int)view->cursor.offset,
@@ -78,6 +83,11 @@ static void show_known_response(struct kafka_pdu_view *view)
 {
     int16_t known = kafka_clamp_version(view->api->response, view->version);
     uint8_t header_version = kafka_response_header_version(view->api, known);
+
+    kafka_pdu_find_readings(view);
+    if (view->reading != NULL) {
+        header_version = (uint8_t)MAX(view->reading->header.version, 0);
+    }
     bool header_complete =
         header_version == 0 || kafka_show_header_tags(&view->show, &view->cursor) == KAFKA_WALK_COMPLETE;
 
@@ -106,16 +116,46 @@ static void show_assumed_response(struct kafka_pdu_view *view)
     show_known_response(view);
 }
 
-/* Shows a response whose request was not captured. */
+/* Reports a correlation ID that is the broker's mistake. */
+static void show_wrong_id(struct kafka_pdu_view *view, proto_item *id)
+{
+    const struct kafka_cursor bytes = kafka_pdu_view_bytes(view);
+
+    const struct kafka_clause mistake = kafka_explain_correlation_id(view->show.pdu, &bytes);
+    kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_wrong_correlation_id, "%s",
+                            kafka_clause_capitalize(mistake).text);
+}
+
+/* Reports an exchange that a correct broker would not have answered with this response. */
+static void check_pairing(struct kafka_pdu_view *view, proto_item *id)
+{
+    const struct kafka_exchange *exchange = view->show.pdu->exchange;
+
+    if (view->show.pdu->has_wrong_id) {
+        show_wrong_id(view, id);
+        kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_assumed_reading,
+                                "Assumed to answer the request in frame %u", exchange->request_frame);
+    } else if (!exchange->expects_response) {
+        kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_response_to_acks_zero, "Response not allowed: %s",
+                                KAFKA_ACKS_ZERO_RULE);
+    }
+}
+
+/* Shows a response without a request. */
 static void show_unmatched_response(struct kafka_pdu_view *view, proto_item *id, int32_t correlation_id)
 {
     const struct kafka_assumption *assumption = view->assumption;
 
-    kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing,
-                            view->show.pdu->is_early
-                                ? "The request with correlation ID %d was captured after this response"
-                                : "The capture has no request with correlation ID %d for this response",
-                            correlation_id);
+    if (view->show.pdu->has_wrong_id) {
+        show_wrong_id(view, id);
+        kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing, "Not paired with a request");
+    } else {
+        kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing,
+                                view->show.pdu->is_early
+                                    ? "The request with correlation ID %d was captured after this response"
+                                    : "The capture has no request with correlation ID %d for this response",
+                                correlation_id);
+    }
     if (assumption != NULL && assumption->count == 1) {
         show_assumed_response(view);
         return;
@@ -145,6 +185,7 @@ void kafka_response_show(struct kafka_pdu_view *view)
     }
     proto_item *version = show_exchange(view, exchange);
     if (!view->show.is_inner) {
+        check_pairing(view, id);
         kafka_pdu_show_state(view, exchange);
     }
     if (view->api == NULL) {

@@ -2,6 +2,7 @@
 /* Record batches (magic 2, KIP-98). */
 #include "compat.h"
 
+#include "wire/mistakes/batch.h"
 #include "wire/record/batch_check.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
@@ -188,7 +189,8 @@ static void show_crc(struct kafka_records_view *view, const struct kafka_batch *
                                       batch->offset + KAFKA_BATCH_CRC,
                                       batch->crc,
                                       computed,
-                                      kafka_checksum_status(verify, batch->crc, computed)};
+                                      kafka_checksum_status(verify, batch->crc, computed),
+                                      {batch->offset, batch->size, false}};
     kafka_add_checksum(view, &checksum);
     if (checksum.status == PROTO_CHECKSUM_E_BAD) {
         view->set = NULL;
@@ -331,6 +333,19 @@ static void check_count(const struct kafka_records_view *view, const struct kafk
     }
 }
 
+static void check_length(const struct kafka_records_view *view, const struct kafka_batch *batch,
+                         const struct batch_items *items)
+{
+    if (!kafka_batch_has_wrong_length(batch)) {
+        return;
+    }
+    const struct kafka_clause mistake = kafka_name_batch_length_mistake(batch);
+    kafka_expert_add_format(view->show->pinfo, items->length != NULL ? items->length : items->batch,
+                            &ei_kafka_bad_batch, "%s", kafka_clause_capitalize(mistake).text);
+    kafka_expert_add_format(view->show->pinfo, items->batch, &ei_kafka_assumed_batch_length,
+                            "Assuming a batch length of %zu bytes", batch->size - KAFKA_BATCH_LEADER_EPOCH);
+}
+
 /* Checks the header against Kafka's validation rules and the restrictions of this API version. */
 static void check_header(const struct kafka_records_view *view, const struct kafka_batch *batch,
                          const struct batch_items *items)
@@ -340,6 +355,7 @@ static void check_header(const struct kafka_records_view *view, const struct kaf
     enum kafka_codec codec = kafka_attributes_codec(batch->attributes);
 
     mark_rejection(view, items, view->rejection);
+    check_length(view, batch, items);
     check_count(view, batch, problems, items);
     if ((problems & KAFKA_BATCH_UNUSED_ATTRIBUTES) != 0) {
         kafka_expert_add_format(pinfo, items->attributes, &ei_kafka_batch_attributes,
@@ -472,6 +488,17 @@ static bool init_decompressed_records(struct kafka_records_view *view, const str
     return true;
 }
 
+/* Names the encoder's mistake in records that cannot be read. See kafka_name_records_mistake() for the arguments. */
+static void explain_records(const struct kafka_records_view *view, const struct kafka_batch *batch,
+                            struct kafka_cursor records, bool is_compressed)
+{
+    const char *mistake = kafka_name_records_mistake(batch, records, is_compressed);
+
+    if (mistake != NULL) {
+        kafka_expert_add_format(view->show->pinfo, view->item, &ei_kafka_bad_record, "Malformed records: %s", mistake);
+    }
+}
+
 /*
  * Shows the records of a batch, and fills in `contents` as far as they are read. Modifies `view`, which must be the
  * batch's private copy.
@@ -495,8 +522,12 @@ static void walk_records(struct kafka_records_view *view, const struct kafka_bat
     }
     if (codec != KAFKA_CODEC_NONE) {
         struct kafka_decompress_result result = {0};
+        const struct kafka_cursor compressed = kafka_batch_data(batch, view->data);
         bool has_data = init_decompressed_records(view, batch, codec, &records, &result);
         *contents = (struct kafka_batch_contents){.error = result.error, .notes = result.notes};
+        if (result.error != KAFKA_DECOMPRESS_NONE) {
+            explain_records(view, batch, compressed, true);
+        }
         if (!has_data) {
             return;
         }
@@ -505,6 +536,7 @@ static void walk_records(struct kafka_records_view *view, const struct kafka_bat
         struct kafka_cursor cursor = {view->data, batch->offset, end, batch->offset + batch->captured};
         kafka_records_init(&records, batch, &cursor);
     }
+    const struct kafka_cursor all_records = records.cursor;
     kafka_work.record_walks++;
     bool was_ascending = true;
     while (kafka_records_next(&records, &record) != KAFKA_ITEM_END) {
@@ -537,6 +569,9 @@ static void walk_records(struct kafka_records_view *view, const struct kafka_bat
         }
     }
     contents->stats = records.stats;
+    if (records.stats.malformed > 0 || records.stats.count != batch->record_count) {
+        explain_records(view, batch, all_records, false);
+    }
     check_records(view, batch, &records.stats, items);
     if (records.stats.trailing_bytes > 0) {
         items->records = show_trailing_bytes(view, &records.stats, item);
@@ -550,6 +585,10 @@ void kafka_show_batch(const struct kafka_records_view *outer, const struct kafka
     proto_item *item = view.item;
 
     view.log_offset = batch->base_offset;
+    /* The receiver cannot read a batch with a wrong length, so its records have no status. */
+    if (kafka_batch_has_wrong_length(batch)) {
+        view.set = NULL;
+    }
     if ((batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0) {
         /* Control records have the same format in every topic. */
         view.internal = NULL;

@@ -4,6 +4,7 @@
 #include "view/item/expert.h"
 #include "host/label.h"
 #include "view/record/context.h"
+#include "wire/mistakes/batch.h"
 #include "wire/text/builder.h"
 #include "host/tree.h"
 #include "view/record/checksum.h"
@@ -62,7 +63,10 @@ void kafka_add_checksum(const struct kafka_records_view *view, const struct kafk
         proto_item_set_hidden(status);
     }
     if (checksum->status == PROTO_CHECKSUM_E_BAD) {
-        kafka_expert_add_format(view->show->pinfo, item, checksum->ei, "Bad %s of %s [should be 0x%08x]",
-                                proto_registrar_get_name(checksum->hf), kafka_entry_text(view), checksum->computed);
+        const struct kafka_clause mistake = kafka_name_checksum_mistake(
+            view->data + checksum->entry.offset, checksum->entry.length, &view->budget->read.searched);
+        kafka_expert_add_format(view->show->pinfo, item, checksum->ei, "Bad %s of %s [should be 0x%08x]%s%s",
+                                proto_registrar_get_name(checksum->hf), kafka_entry_text(view), checksum->computed,
+                                kafka_clause_is_empty(&mistake) ? "" : ": ", mistake.text);
     }
 }

@@ -15,8 +15,9 @@ struct kafka_checksum {
     expert_field *ei; /* reported on a mismatch */
     size_t offset;
     uint32_t stored;
-    uint32_t computed; /* valid only if the checksum was verified */
-    uint8_t status;    /* PROTO_CHECKSUM_E_* */
+    uint32_t computed;       /* valid only if the checksum was verified */
+    uint8_t status;          /* PROTO_CHECKSUM_E_* */
+    struct kafka_span entry; /* the whole batch or legacy record */
 };
 
 /* Returns the PROTO_CHECKSUM_E_* status. `computed` is ignored unless is_computed is set. */

@@ -90,6 +90,7 @@ expert_field ei_kafka_bad_message_crc = EI_INIT;
 expert_field ei_kafka_partial_batch = EI_INIT;
 expert_field ei_kafka_truncated_batch = EI_INIT;
 expert_field ei_kafka_bad_batch = EI_INIT;
+expert_field ei_kafka_assumed_batch_length = EI_INIT;
 expert_field ei_kafka_bad_record = EI_INIT;
 expert_field ei_kafka_unknown_magic = EI_INIT;
 expert_field ei_kafka_invalid_batch = EI_INIT;
@@ -401,6 +402,9 @@ static void register_experts(int proto)
          {"kafka.truncated_batch", PI_UNDECODED, PI_NOTE, "Batch truncated by the capture", EXPFILL}},
         {&ei_kafka_bad_batch,
          {"kafka.ei_kafka_bad_message_set_length", PI_MALFORMED, PI_ERROR, "Malformed batch or message", EXPFILL}},
+        {&ei_kafka_assumed_batch_length,
+         {"kafka.assumed_batch_length", PI_ASSUMPTION, PI_NOTE,
+          "The batch is shown at the length that its checksum proves", EXPFILL}},
         {&ei_kafka_unknown_magic, {"kafka.unknown_message_magic", PI_UNDECODED, PI_ERROR, "Unknown magic", EXPFILL}},
         {&ei_kafka_invalid_batch,
          {"kafka.invalid_batch", PI_PROTOCOL, PI_WARN, "Produced records break a format rule of Kafka", EXPFILL}},

@@ -90,6 +90,7 @@ extern expert_field ei_kafka_bad_message_crc;
 extern expert_field ei_kafka_partial_batch;
 extern expert_field ei_kafka_truncated_batch;
 extern expert_field ei_kafka_bad_batch;
+extern expert_field ei_kafka_assumed_batch_length;
 extern expert_field ei_kafka_bad_record;
 extern expert_field ei_kafka_unknown_magic;
 extern expert_field ei_kafka_invalid_batch;

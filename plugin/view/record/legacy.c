@@ -60,7 +60,8 @@ static void show_crc(struct kafka_records_view *view, const struct kafka_legacy_
                                       record->bounds[KAFKA_LEGACY_CRC],
                                       record->crc,
                                       computed,
-                                      kafka_checksum_status(verify, record->crc, computed)};
+                                      kafka_checksum_status(verify, record->crc, computed),
+                                      {record->bounds[0], record->total_size, false}};
     kafka_add_checksum(view, &checksum);
     if (checksum.status == PROTO_CHECKSUM_E_BAD) {
         view->set = NULL;

@@ -3,6 +3,7 @@
 
 #include "view/record/records.h"
 
+#include "wire/mistakes/batch.h"
 #include "wire/record/record_set.h"
 #include "view/capture.h"
 #include "view/packet.h"
@@ -220,13 +221,20 @@ static void tally_entry(struct tally *tally, const struct kafka_cursor *cursor,
         tally->may_have_control || (entry->status != KAFKA_ITEM_COMPLETE && entry->status != KAFKA_ITEM_TRUNCATED);
 }
 
+static enum kafka_item_status next_entry(const struct kafka_records_view *view, struct kafka_cursor *cursor,
+                                         struct kafka_record_set_entry *entry)
+{
+    return kafka_record_set_next_corrected(cursor, !view->show->is_request, &view->budget->read.searched, entry);
+}
+
 /* Adds all entries from the cursor onward to the tally. */
-static void tally_remaining(struct tally *tally, const struct kafka_cursor *cursor)
+static void tally_remaining(const struct kafka_records_view *view, struct tally *tally,
+                            const struct kafka_cursor *cursor)
 {
     struct kafka_cursor probe = *cursor;
     struct kafka_record_set_entry entry;
 
-    while (kafka_record_set_next(&probe, &entry) != KAFKA_ITEM_END) {
+    while (next_entry(view, &probe, &entry) != KAFKA_ITEM_END) {
         tally_entry(tally, &probe, &entry);
     }
 }
@@ -283,11 +291,11 @@ static void show_entries(struct kafka_records_view *view, struct kafka_cursor *c
     unsigned entries = 0;
     uint32_t entries_omitted = 0;
 
-    while (kafka_record_set_next(cursor, &entry) != KAFKA_ITEM_END) {
+    while (next_entry(view, cursor, &entry) != KAFKA_ITEM_END) {
         if (tally != NULL) {
             tally_entry(tally, cursor, &entry);
             if (entry.status != KAFKA_ITEM_COMPLETE) {
-                tally_remaining(tally, cursor);
+                tally_remaining(view, tally, cursor);
             }
             if (tally->may_have_control && view->tree != NULL && !view->wants.control) {
                 view->wants.control = kafka_wants_control_values();
@@ -372,6 +380,7 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
         .data = show->data,
         .tree = show->tree != NULL ? tree : NULL,
         .item = item != NULL ? item : show->item,
+        .budget = kafka_frame_budget(show->pinfo),
         .topic_partition = partition,
     };
     struct kafka_cursor cursor = {show->data, value->offset, value->offset + value->length,
@@ -389,7 +398,7 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
 
     /* Tally separately if show_entries() will not run or, for a snapshot, may not start at the first byte. */
     if (!is_tallied && (show->api_key == KAFKA_API_FETCH_SNAPSHOT || !is_anything_wanted(&view.wants))) {
-        tally_remaining(&tally, &cursor);
+        tally_remaining(&view, &tally, &cursor);
         is_tallied = true;
     }
     if (tally.may_have_control && view.tree != NULL && !view.wants.control) {
@@ -401,7 +410,6 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
         view.set = kafka_status_find_set(show, value->offset);
     }
     if (is_anything_wanted(&view.wants)) {
-        view.budget = kafka_frame_budget(show->pinfo);
         view.budget->payloads.frame = show->pinfo->num;
         view.budget->payloads.captured += kafka_captured_remaining(&cursor);
         apply_ack(&view, value);

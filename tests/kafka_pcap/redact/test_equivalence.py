@@ -43,6 +43,7 @@ EXCEPTIONS = {
     "hard-midstream-large": {"connections"},  # One client ID is only in an incomplete request.
     "incidents/throttled": {"latency"},  # The capture starts within a response.
     "raw-4.4-apiversions-v99": {"measurements", "summary"},  # The bytes after an invalid length have become text.
+    "sweep-0.10.2-broker": {"findings"},  # A malformed body is overwritten, so its mistake is no longer named.
 }
 # A message after a gap is overwritten if nothing confirms its start.
 OVERWRITTEN_FRAMES = {"drills/healthy-capture-gaps": 301}

@@ -34,7 +34,7 @@ ANOMALIES: list[Anomaly] = [
     _anomaly(
         "sweep-0.10.2-broker",
         {573},
-        {names.UNEXPECTED_NULL, names.TRAILING_BYTES},
+        {names.UNEXPECTED_NULL},
         "broker 0.10.2 does not support ControlledShutdown v3 and responds with the v1 layout",
     ),
     _anomaly("sweep-0.10.2-broker", {47, 55, 64, 72, 80, 89, 97, 105, 113}, {names.INVALID_BATCH}, "null records"),
