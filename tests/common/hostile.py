@@ -173,6 +173,32 @@ def tcp_collisions(size: int) -> Capture:
     return capture
 
 
+def invalid_messages(size: int) -> Capture:
+    """No reading fits the requests, so all are tried. The responses have a wrong length or correlation ID."""
+    connection = Connection(Capture()).open()
+    connection.request(request(18, 0, 0, b""))
+    connection.response(response(0, int16(0) + array([])))
+    for i in range(1, 4000 * size):
+        connection.request(request(1, 12, i, bytes(25) + b"\xff" * 9, tags=b"\0"))
+        answer = response(i if i % 2 else -i, bytes(10) + b"\1\0", b"\0")
+        connection.response(int32(len(answer) - 4 - i % 2) + answer[4:])
+    return connection.capture
+
+
+def invalid_large_messages(size: int) -> Capture:
+    """Each request has thousands of values, and is invalid only at its end."""
+    connection = Connection(Capture()).open()
+    topics = array([string("t") + array([bytes(16)] * 3000)])
+    for i in range(40 * size):
+        connection.request(request(1, 4, i, bytes(17) + topics[:-5]), 60_000)
+    return connection.capture
+
+
+def invalid_batches(size: int) -> Capture:
+    """No mistake explains the checksums, so all are tried."""
+    return Producer().repeat(40 * size, "t", bytes(Batch([Record(value=bytes(400))], crc=1)) * 100)
+
+
 PAYLOAD_CASES = [
     registry_json,
     json_values,
@@ -184,4 +210,5 @@ PAYLOAD_CASES = [
     ambiguous_references,
     long_canonical_forms,
 ]
-CASES = [*PAYLOAD_CASES, repeated_records, client_id_collisions, tcp_collisions]
+INVALID_CASES = [invalid_messages, invalid_large_messages, invalid_batches]
+CASES = [*PAYLOAD_CASES, repeated_records, client_id_collisions, tcp_collisions, *INVALID_CASES]
