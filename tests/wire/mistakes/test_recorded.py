@@ -89,9 +89,17 @@ def test_finding(name: str, passes: tuple[str, ...]) -> None:
 def test_expert_infos(tshark: Tshark, name: str) -> None:
     _, cause = FAULTS[name]
     text = "\n".join(expert.message for expert in second_pass(tshark, name).kafka_experts).lower()
-    assert not re.search("may require sasl|not captured|continuation", text) or name == "torn-request"
-    if cause is not None and name != "responses-out-of-order":
+    assert not re.search("may require sasl|not captured|continuation", text)
+    if name == "responses-out-of-order":
+        assert "responded to a later request" in text
+    elif cause is not None:
         assert cause.lower().removeprefix("the records are invalid: ").rstrip(".") in text
+
+
+def test_violation_fails_a_ci_job(tshark: Tshark) -> None:
+    """The exit status that docs/implementers.md relies on."""
+    options = ["-r", path_of("request-header-v1"), "-q", "-z", "kafka,findings,fail=warning"]
+    assert tshark.run(options, check_stderr=False, check_status=False).returncode == 20
 
 
 def test_responses_to_acks_zero_are_paired(tshark: Tshark) -> None:
