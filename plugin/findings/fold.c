@@ -40,10 +40,11 @@ enum {
     STALE = 1024,    /* the cause is the use of an old address, and the effect began with it */
     HARM = 2048,     /* the cause is an error by itself, or the effect is only a note */
     REJECTED = 4096, /* the effect is the broker's rejection of records, and the cause names their mistake */
+    REPLACED = 8192, /* the cause is a new group that took over from another */
     /* These change how a rule applies: */
-    REVERSED = 8192,   /* the cause follows the effect in kinds.h */
-    DELAYED = 16384,   /* the cause shows only after a timeout, so the effect may be its first sign */
-    NO_COMMIT = 32768, /* instead of the time: both show that the group does not commit */
+    REVERSED = 16384,  /* the cause follows the effect in kinds.h */
+    DELAYED = 32768,   /* the cause shows only after a timeout, so the effect may be its first sign */
+    NO_COMMIT = 65536, /* instead of the time: both show that the group does not commit */
 };
 
 _Static_assert(KAFKA_FINDING_KINDS <= 64, "sets of kinds have 64 bits");
@@ -136,6 +137,7 @@ static const struct rule {
     {KIND(UNASSIGNED_PARTITIONS), KIND(PERSISTENT_ERROR), CLIENT | MISSING | REVERSED},
     {KIND(PERSISTENT_ERROR), KIND(UNASSIGNED_PARTITIONS), CLIENT | MISSING},
     {KIND(OFFSET_RESET) | KIND(RECORDS_REREAD), KIND(CONSUMER_STALLED), GROUP | NO_COMMIT | REVERSED},
+    {KIND(OFFSET_RESET), KIND(CONSUMER_STALLED), TOPIC | REPLACED | REVERSED | DELAYED},
     {GROUP_FAULTS, KIND(MEMBER_EVICTED), GROUP},
     {KIND(REBALANCE_STORM), KIND(RESTART_LOOP), GROUP | EARLIER | REVERSED},
     {KIND(RESTART_LOOP) | KIND(POLL_INTERVAL), GROUP_EFFECTS, GROUP | DELAYED},
@@ -207,6 +209,7 @@ static unsigned find_shared(const struct kafka_finding *cause, const struct kafk
     bool is_cause_earlier = lead < -LEAD;
     bool is_harmful = cause->severity == KAFKA_FINDING_ERROR || effect->severity == KAFKA_FINDING_NOTE;
     bool is_rejection = effect->advice == KAFKA_ADVICE_PERSISTENT_ERROR_DEFECT && cause->cause != NULL;
+    bool is_replaced = cause->advice == KAFKA_ADVICE_OFFSET_RESET_HANDOVER && !is_same(cause->group, effect->group);
     unsigned shared = REVERSED | DELAYED; /* not conditions, so they always match */
 
     shared |= is_same_topic && is_same_partition ? TOPIC : 0U;
@@ -220,6 +223,7 @@ static unsigned find_shared(const struct kafka_finding *cause, const struct kafk
     shared |= effect->error == KAFKA_ERROR_REQUEST_TIMED_OUT ? TIMEOUT : 0U;
     shared |= is_harmful ? HARM : 0U;
     shared |= is_rejection ? REJECTED : 0U;
+    shared |= is_replaced ? REPLACED : 0U;
     shared |= is_cause_earlier ? EARLIER : 0U;
     shared |= cause->advice == KAFKA_ADVICE_NAME_RESOLUTION_STALE && !is_cause_earlier ? STALE : 0U;
     return shared;

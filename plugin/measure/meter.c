@@ -11,9 +11,9 @@
  */
 #include "measure/meter.h"
 
+#include "history/cluster/auto_create.h"
 #include "history/errors.h"
 #include "history/exchange_state.h"
-#include "history/fetch/skips.h"
 #include "history/group/offsets.h"
 #include "measure/rows.h"
 #include "model/clusters.h"
@@ -413,7 +413,6 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
 
     if (response->exchange != NULL && !set->is_replication) {
         if (row->end == NULL) {
-            row->late_skip = set->skip != NULL && set->skip->exchange != NULL ? set->skip : NULL;
             kafka_list_add(&meter->client->fetched, meter->clients.scope, (const void *)&row, sizeof(void *));
         }
         attach_end(meter, row);
@@ -429,9 +428,10 @@ static void add_fetched_set(const struct kafka_meter *meter, struct kafka_metere
             row->end->offset = CLAMP(set->fetch_offset, 0, set->high_watermark);
         }
     }
-    if (set->skip != NULL) {
-        reading->skipped = kafka_add64(reading->skipped, set->skip->count);
-        reading->may_have_skipped |= set->skip->is_unknown;
+    if (set->jump != NULL && kafka_jump_is_provisional(set->jump)) {
+        kafka_list_add(&row->provisional, meter->clients.scope, (const void *)&set->jump, sizeof(void *));
+    } else if (set->jump != NULL) {
+        kafka_reading_add_jump(reading, set->jump);
     }
 }
 

@@ -8,7 +8,6 @@
  */
 #include "measure/rows.h"
 
-#include "history/fetch/skips.h"
 #include "model/partitions.h"
 
 /* Counts the offsets that several parts received as refetched, unless the parts have different topic IDs. */
@@ -67,9 +66,9 @@ static void add_part(const struct kafka_meter *meter, const struct kafka_rows *r
     row->is_replication |= is_replication;
     kafka_totals_merge(&row->totals, meter->history, &part->totals);
     merge_reading(&row->reading, &part->reading);
-    if (part->late_skip != NULL) {
-        kafka_add_known(&row->reading.skipped,
-                        kafka_skips_count_late(meter->history->model, part->late_skip, part->partition));
+    KAFKA_FOR_EACH (const struct kafka_jump, provisional, part->provisional) {
+        const struct kafka_jump jump = kafka_jump_resolve(meter->history->model, provisional);
+        kafka_reading_add_jump(&row->reading, &jump);
     }
     if (meter->options.counts_refetched) {
         merge_offsets(row, part);

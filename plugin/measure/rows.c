@@ -125,6 +125,12 @@ const struct kafka_topic *kafka_shown_topic(const struct kafka_topic *shown, con
     return shown != NULL && form != NULL && form->ref.is_id ? form : shown;
 }
 
+void kafka_reading_add_jump(struct kafka_reading *reading, const struct kafka_jump *jump)
+{
+    reading->skipped = kafka_add64(reading->skipped, jump->skipped);
+    reading->may_have_skipped |= jump->is_unexplained;
+}
+
 void kafka_setting_merge(struct kafka_setting *sum, struct kafka_setting part)
 {
     if (part.is_known) {

@@ -4,6 +4,7 @@
 #define KAFKA_MEASURE_ROWS_H
 
 #include "containers/list.h"
+#include "history/fetch/skips.h"
 #include "history/records/offset_set.h"
 #include "measure/measurements.h"
 #include "measure/options.h"
@@ -88,12 +89,12 @@ struct kafka_metered_partition {
     const struct kafka_partition *partition;
     struct kafka_totals totals;
     struct kafka_reading reading;
-    struct kafka_metered_topic *topic;  /* NULL in a row of commits */
-    struct kafka_metered_log *log;      /* NULL until there is a high watermark */
-    struct kafka_delivered_end *end;    /* NULL unless the client has sent Fetch requests */
-    struct kafka_offset_set delivered;  /* only with kafka_meter_options.counts_refetched */
-    nstime_t sent;                      /* when the latest batch was produced; zero before the first */
-    const struct kafka_skip *late_skip; /* of its first fetch, if that lacked the topic's name; or NULL */
+    struct kafka_metered_topic *topic; /* NULL in a row of commits */
+    struct kafka_metered_log *log;     /* NULL until there is a high watermark */
+    struct kafka_delivered_end *end;   /* NULL unless the client has sent Fetch requests */
+    struct kafka_offset_set delivered; /* only with kafka_meter_options.counts_refetched */
+    nstime_t sent;                     /* when the latest batch was produced; zero before the first */
+    wmem_array_t *provisional;         /* struct kafka_jump * that `reading` does not count yet, or NULL */
 };
 
 struct kafka_metered_client {
@@ -158,6 +159,9 @@ bool kafka_is_replica_key(struct kafka_row_key key);
 
 /* Returns the topic to display: `form` if it is an ID, so that an inferred name is marked; otherwise `shown`. */
 const struct kafka_topic *kafka_shown_topic(const struct kafka_topic *shown, const struct kafka_topic *form);
+
+/* Counts the offsets that a jump skipped. The jump must not be provisional. */
+void kafka_reading_add_jump(struct kafka_reading *reading, const struct kafka_jump *jump);
 
 void kafka_setting_merge(struct kafka_setting *sum, struct kafka_setting part);
 void kafka_occurrences_merge(struct kafka_occurrences *sum, const struct kafka_occurrences *part);

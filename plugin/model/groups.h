@@ -78,6 +78,7 @@ struct kafka_group {
     uint32_t unseen_frame;         /* of the latest assignment that may have come from a member outside the capture */
     wmem_array_t *roster; /* classic: the interned IDs of all members, as last sent to the group leader; or NULL */
     int32_t roster_generation;
+    bool has_offsets; /* a commit or a lookup has shown a committed offset */
     /* Private to history/group/rebalances.c: */
     const struct kafka_member_event *first_request; /* the earliest join or leave since it was stable, or NULL */
     uint32_t notified_frame; /* when a member first learned of the rebalance from the coordinator, or 0 */

@@ -54,27 +54,45 @@ const struct kafka_start *kafka_start_find(const struct kafka_model *model, cons
     return model->positions != NULL ? wmem_map_lookup(model->positions, &(struct key){client, partition}) : NULL;
 }
 
-/* Returns the `size` bytes of state that a connection, group or client has in a partition. */
-static void *ensure_position(struct kafka_model *model, const void *reader, const struct kafka_partition *partition,
-                             size_t size)
+/* Returns the state that a connection, group or client has in a partition, or NULL. */
+static void *find_position(const struct kafka_model *model, const void *reader, const struct kafka_partition *partition)
 {
     const struct kafka_partition_forms forms = kafka_partition_forms(partition);
     void *position = NULL;
 
-    if (model->positions == NULL) {
-        model->positions = wmem_map_new(model->scope, hash_key, keys_equal);
-    }
     /* If both forms had a position before they were linked, that of the ID stays in use. */
-    for (unsigned i = 0; i < forms.count; i++) {
+    for (unsigned i = 0; model->positions != NULL && i < forms.count; i++) {
         void *found = wmem_map_lookup(model->positions, &(struct key){reader, forms.all[i]});
         position = found != NULL && (position == NULL || forms.all[i]->topic->ref.is_id) ? found : position;
     }
-    if (position == NULL) {
-        position = wmem_alloc0(model->scope, size);
-        wmem_map_insert(model->positions,
-                        wmem_memdup(model->scope, &(struct key){reader, partition}, sizeof(struct key)), position);
-    }
     return position;
+}
+
+/* Like find_position(), but adds `size` zeroed bytes if there is none. */
+static void *ensure_position(struct kafka_model *model, const void *reader, const struct kafka_partition *partition,
+                             size_t size)
+{
+    void *position = find_position(model, reader, partition);
+
+    if (position != NULL) {
+        return position;
+    }
+    if (model->positions == NULL) {
+        model->positions = wmem_map_new(model->scope, hash_key, keys_equal);
+    }
+    position = wmem_alloc0(model->scope, size);
+    wmem_map_insert(model->positions, wmem_memdup(model->scope, &(struct key){reader, partition}, sizeof(struct key)),
+                    position);
+    return position;
+}
+
+const struct kafka_group *kafka_fetching_group(const struct kafka_model *model,
+                                               const struct kafka_connection *connection,
+                                               const struct kafka_partition *partition)
+{
+    const struct kafka_position *position = find_position(model, connection, partition);
+
+    return position != NULL ? position->group : NULL;
 }
 
 struct kafka_position *kafka_connection_position(struct kafka_model *model, const struct kafka_connection *connection,
@@ -83,10 +101,23 @@ struct kafka_position *kafka_connection_position(struct kafka_model *model, cons
     return ensure_position(model, connection, partition, sizeof(struct kafka_position));
 }
 
-struct kafka_position *kafka_group_position(struct kafka_model *model, const struct kafka_group *group,
-                                            const struct kafka_partition *partition)
+/* The groups of a partition. It is stored as the position of no reader. */
+struct group_list {
+    const struct kafka_group_position *newest;
+};
+
+struct kafka_group_position *kafka_group_position(struct kafka_model *model, const struct kafka_group *group,
+                                                  const struct kafka_partition *partition)
 {
-    return ensure_position(model, group, partition, sizeof(struct kafka_position));
+    struct kafka_group_position *position = ensure_position(model, group, partition, sizeof *position);
+
+    if (position->group == NULL) {
+        struct group_list *list = ensure_position(model, NULL, partition, sizeof *list);
+        position->group = group;
+        position->earlier = list->newest;
+        list->newest = position;
+    }
+    return position;
 }
 
 struct kafka_start *kafka_start_ensure(struct kafka_model *model, const struct kafka_client *client,

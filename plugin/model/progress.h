@@ -43,23 +43,39 @@ struct kafka_position {
     const struct kafka_connection *connection;
 };
 
-/* What a client has learned about where to start in a partition. The fetch that follows clears all but `highest`. */
+/* A group's use of a partition. */
+struct kafka_group_position {
+    const struct kafka_group *group;
+    struct kafka_position fetched;
+    /* Its latest fetch or commit; frame 0 and NULL if there is none: */
+    struct kafka_frame_time used;
+    const struct kafka_connection *connection;
+    const struct kafka_client *client;
+    const struct kafka_group_position *earlier; /* the group that came to the partition before it, or NULL */
+};
+
+/* What a client has learned about where to start in a partition. The next fetch clears all but `ungrouped`. */
 struct kafka_start {
+    struct kafka_position ungrouped; /* its latest fetch without a known group */
     int64_t offset;                  /* the commit that it looked up, or the rejected offset; -1 if there is none */
-    int64_t highest;                 /* follows all that it has fetched without a known group */
     struct kafka_frame_time at;      /* of the response; frame 0 if there is none */
     const struct kafka_group *group; /* of the lookup; NULL if unknown */
     bool is_rejected;                /* a fetch at `offset` received OFFSET_OUT_OF_RANGE */
     bool wants_latest;               /* it has since asked for the latest offset */
 };
 
-/* These return the state to update, adding a zeroed one if needed. The model owns it. For history/fetch/skips.c. */
+/* These return the state to update, adding it if needed. The model owns it. For history/fetch/skips.c. */
 struct kafka_position *kafka_connection_position(struct kafka_model *model, const struct kafka_connection *connection,
                                                  const struct kafka_partition *partition);
-struct kafka_position *kafka_group_position(struct kafka_model *model, const struct kafka_group *group,
-                                            const struct kafka_partition *partition);
+struct kafka_group_position *kafka_group_position(struct kafka_model *model, const struct kafka_group *group,
+                                                  const struct kafka_partition *partition);
 struct kafka_start *kafka_start_ensure(struct kafka_model *model, const struct kafka_client *client,
                                        const struct kafka_partition *partition);
+
+/* Returns the group for which a connection last fetched a partition, or NULL if that is unknown. */
+const struct kafka_group *kafka_fetching_group(const struct kafka_model *model,
+                                               const struct kafka_connection *connection,
+                                               const struct kafka_partition *partition);
 
 /* Returns the start that is stored under this form of the partition, or NULL. */
 const struct kafka_start *kafka_start_find(const struct kafka_model *model, const struct kafka_client *client,

@@ -13,7 +13,7 @@
 struct kafka_fetch_position {
     size_t offset; /* byte offset of the records field in the PDU */
     int64_t fetch_offset;
-    const struct kafka_skip *skip; /* or NULL */
+    const struct kafka_jump *jump; /* or NULL */
 };
 
 /* Returns the fetch offset for the records field at byte `offset` of the PDU, or -1 if unknown. `state` may be NULL. */

@@ -3,6 +3,7 @@
 
 #include "containers/hash.h"
 #include "containers/list.h"
+#include "history/fetch/skips.h"
 #include "model/progress.h"
 
 void kafka_offsets_apply(const struct kafka_decoded *message, wmem_array_t *offsets)
@@ -20,12 +21,17 @@ void kafka_offsets_apply(const struct kafka_decoded *message, wmem_array_t *offs
         offset->previous = previous.at.frame != 0 ? previous.offset : -1;
         kafka_progress_ensure(model, offset->group, offset->partition)->committed =
             (struct kafka_mark){offset->offset, message->info.at};
+        kafka_group_intern(model, offset->group->name)->has_offsets = true;
+        struct kafka_member *member = offset->group == message->sender->group ? message->sender->member : NULL;
+        if (is_commit && member != NULL) {
+            kafka_skips_track_commit(message, offset->partition);
+        }
         kafka_decoded_publish(message,
                               (struct kafka_event){
                                   .kind = is_commit ? KAFKA_EVENT_OFFSET_COMMITTED : KAFKA_EVENT_OFFSET_FETCHED,
                                   .partition = offset->partition,
                                   .group = offset->group,
-                                  .member = offset->group == message->sender->group ? message->sender->member : NULL,
+                                  .member = member,
                                   .offset = {offset->offset, offset->previous},
                               });
     }

@@ -114,7 +114,7 @@ static void describe_fetch(const struct kafka_decoded *message, struct descripti
     const struct kafka_fetch_position *position =
         state != NULL ? kafka_list_find(state->positions, field_offset, sizeof *position) : NULL;
     set->fetch_offset = position != NULL ? position->fetch_offset : -1;
-    set->skip = position != NULL ? position->skip : NULL;
+    set->jump = position != NULL ? position->jump : NULL;
     set->is_inferred = set->fetch_offset < 0;
     const struct kafka_fetch_lag lag = kafka_fetch_lag_find(state, set->records, field_offset, set->high_watermark);
     set->fetch_lag = lag.lag;

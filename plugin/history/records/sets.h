@@ -27,7 +27,7 @@ struct kafka_record_set {
     bool is_replication;             /* fetched by a follower */
     int16_t error;                   /* the partition's error in the response, or 0 */
     int64_t fetch_offset;
-    const struct kafka_skip *skip; /* the offsets skipped to reach it (history/fetch/skips.h), or NULL */
+    const struct kafka_jump *jump; /* by which the consumer came to it (history/fetch/skips.h), or NULL */
     int64_t high_watermark;
     int64_t last_stable_offset;
     int64_t log_start_offset;

@@ -141,6 +141,55 @@ def test_a_lost_commit(t: Traffic, group="new", resumes_at=9, old_continues=Fals
         old.commit(6)
 
 
+@expect(
+    "offset-reset",
+    found().having("New group new started 30 offsets behind group group", severity="note", count=30, group="new"),
+    found(starts_at=40).having("started 10 offsets ahead of group group", severity="note"),
+    absent(starts_at=25),
+    absent(starts_at=30),
+    found(gap=120000).having("120.0 s earlier"),
+    absent(gap=120001),
+    found(gap=-20000).having("20.0 s later"),
+    absent(gap=-20001),
+    found(end="crash"),
+    absent(end=None),
+    absent(old_commits=False),
+    absent(has_other_reader=True),
+    absent(new_leaves=True),
+)
+def test_a_new_group_replaces_the_last_reader(
+    t: Traffic, starts_at=0, gap=5000, end="leave", old_commits=True, has_other_reader=False, new_leaves=False
+):
+    def start(client: Client, offset: int) -> Client:
+        join(client, 1)
+        client.resume(-1)
+        client.fetch(offset, watermark=offset)
+        return client
+
+    def stop(client: Client) -> None:
+        if end == "leave":
+            client.leave()
+        else:
+            client.heartbeat()
+        if end is not None:
+            client.tcp.close()
+
+    if has_other_reader:
+        start(Client(t, "audit", address="10.0.0.3", group="audit"), 30)
+    old, new = start(Client(t, "old-pod"), 30), Client(t, "new-pod", address="10.0.0.2", group="new")
+    if old_commits:
+        old.commit(30)
+    if gap >= 0:
+        stop(old)
+        t.wait(gap)
+    start(new, starts_at)
+    if gap < 0:
+        t.wait(-gap)
+        stop(old)
+    if new_leaves:
+        new.leave()
+
+
 @expect("lag-growing", found().having("fell at least 20.0 s behind", severity="note"), absent(steps=9), absent(rate=2))
 def test_a_small_lag_that_is_long(t: Traffic, steps=10, rate=4):
     consumer = Client(t)

@@ -64,6 +64,8 @@ def stop(client: Client) -> None:
         ("incidents/crash-skips-records-848", 236),
         ("incidents/static-crash-skips-records", 62),
         ("incidents/static-restart-skips-records-848", 64),
+        ("drills/random-group-id", 119),
+        ("drills/never-commits-latest-sarama", 73),
     ],
 )
 def test_recorded(name: str, count: int) -> None:
@@ -71,11 +73,11 @@ def test_recorded(name: str, count: int) -> None:
 
 
 def test_skipped_offsets_are_those_that_were_not_delivered() -> None:
-    """The finding counts from the commit, and so includes 4 offsets that were fetched but not committed."""
+    """The 4 offsets that were fetched but not committed do not count."""
     path = case("drills/seek-to-end-on-assignment")
     fetched = [row for row in rows(path, "topics") if row["skipped"]]
     assert sum(row["last_offset"] + 1 - row["first_offset"] - row["records"] for row in fetched) == 316
-    assert outcome(path) == (316, 320)
+    assert outcome(path) == (316, 316)
 
 
 def test_missing_commits_are_no_hang() -> None:
@@ -98,6 +100,47 @@ def test_restart_of_a_member_that_joined_before_the_capture(t: Traffic) -> None:
     stop(old)
     start(t, 3, 100)
     assert outcome(t) == (20, 20)
+
+
+def test_restart_beside_a_group_with_the_same_client_id(t: Traffic) -> None:
+    """The group of the first fetches is unknown, because the client has two."""
+    Client(t, group="other").heartbeat()
+    old = Client(t)
+    old.heartbeat()
+    old.fetch(50, t.batch(30, 50))
+    stop(old)
+    start(t, 3, 100)
+    assert outcome(t) == (20, 20)
+
+
+def test_offsets_count_once_if_each_restart_skips_them(t: Traffic) -> None:
+    for generation, offset in (1, 100), (3, 150):
+        client = Client(t, member=f"member-{generation}")
+        join(client, generation, roster=[client.member])
+        client.resume(10)
+        client.fetch(offset, t.batch(30, offset), 200, log_start=20)
+        stop(client)
+    assert outcome(t) == (90 + 20, 90 + 20)
+
+
+def test_skip_after_the_log_became_shorter(t: Traffic) -> None:
+    client = start(t, 1, 150)
+    client.fetch(180, error=OUT_OF_RANGE)
+    client.fetch(0, t.batch(5))
+    client.fetch(5, error=OUT_OF_RANGE, log_start=25)
+    client.fetch(25, t.batch(1, 25), log_start=25)
+    assert outcome(t)[0] == 20
+    titles = [row["title"] for row in rows(t, "findings,merge=no")]
+    assert sorted(titles) == [f"Group group {each} offsets in orders-0" for each in ("skipped 20", "went back 180")]
+
+
+def test_only_proven_skips_are_called_skipped(t: Traffic) -> None:
+    """A member outside the capture may have read these offsets without a commit."""
+    start(t, 3, 100, commit=60)
+    assert line(t, "reads")["values"]["skipped"] is None
+    assert [row["title"] for row in rows(t, "findings")] == [
+        "Group group started 40 offsets after its commit in orders-0"
+    ]
 
 
 def test_restart_at_the_beginning(t: Traffic) -> None:
