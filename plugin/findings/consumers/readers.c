@@ -45,6 +45,21 @@ struct kafka_key kafka_consumer_key(const struct kafka_reader_state *reader)
     return (struct kafka_key){.group = kafka_lru_key(reader)->group, .client = kafka_lru_key(reader)->client};
 }
 
+const struct kafka_group *kafka_reader_group(const struct kafka_model *model, const struct kafka_reader_state *reader)
+{
+    const struct kafka_group *group = kafka_lru_key(reader)->group;
+
+    if (group != NULL) {
+        return group;
+    }
+    group = kafka_fetching_group(model, reader->connection, reader->partition);
+    /* A group that appeared later cannot have made the reader's first fetches. */
+    if (group == NULL || kafka_time_between(&reader->first.time, &group->coordinated.time) > MAX_HEARTBEAT_INTERVAL) {
+        return NULL;
+    }
+    return group;
+}
+
 const char *kafka_describe_consumer(const struct kafka_finding_report *report, const struct kafka_key *consumer)
 {
     return consumer->group != NULL

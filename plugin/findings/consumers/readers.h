@@ -134,6 +134,12 @@ bool kafka_reader_shows_commits(const struct kafka_reader_state *reader);
 /* Returns the key of the consumer that a reader belongs to. */
 struct kafka_key kafka_consumer_key(const struct kafka_reader_state *reader);
 
+/*
+ * Returns the group of a reader that has fetched, or NULL if it is unknown. Unlike the reader's key, this covers
+ * consumers in several groups that share a client ID.
+ */
+const struct kafka_group *kafka_reader_group(const struct kafka_model *model, const struct kafka_reader_state *reader);
+
 /* Returns "Group g" or "Consumer c". The report owns the text. */
 const char *kafka_describe_consumer(const struct kafka_finding_report *report, const struct kafka_key *consumer);
 

@@ -70,19 +70,34 @@ static void report_rewind(struct kafka_finding_report *report, const struct kafk
     finding->count = consumer->rewind_count;
 }
 
+/* Returns whether a group rebalanced after a reader began, and never advanced a commit. */
+static bool restarts_without_commit(const struct kafka_readers *state, const struct kafka_group *group,
+                                    const struct kafka_reader_state *reader)
+{
+    const struct kafka_consumer *consumer = kafka_lru_find(state->consumers, &(struct kafka_key){.group = group});
+    bool has_advanced = consumer != NULL ? consumer->advanced.frame != 0 : group->has_offsets;
+
+    if (has_advanced || group->type == KAFKA_GROUP_UNKNOWN) {
+        return false;
+    }
+    return group->epoch != 1 && group->changed.frame >= reader->first.frame;
+}
+
 /* Reports a group that received records again because its commits are missing or off by one. */
-static void report_reread(struct kafka_finding_report *report, const struct topic *topic,
-                          const struct kafka_consumer *consumer)
+static void report_reread(const struct kafka_readers *state, struct kafka_finding_report *report,
+                          const struct topic *topic)
 {
     const struct kafka_reader_state *reader = topic->most_reread;
     struct kafka_key subject = *kafka_lru_key(topic);
     struct kafka_evidence evidence = {0};
-    bool is_off_by_one = topic->repeated_last >= MIN_REPEATED_LAST && topic->repeated_last > topic->reread / 2;
 
-    if (subject.group == NULL ||
-        (!is_off_by_one &&
-         (topic->reread < MIN_REREAD || subject.group->type == KAFKA_GROUP_UNKNOWN || consumer->advanced.frame != 0 ||
-          subject.group->epoch == 1 || subject.group->changed.frame < reader->first.frame))) {
+    subject.group = kafka_reader_group(report->history->model, reader);
+    if (subject.group == NULL) {
+        return;
+    }
+    bool is_off_by_one = topic->repeated_last >= MIN_REPEATED_LAST && topic->repeated_last > topic->reread / 2;
+    bool is_uncommitted = topic->reread >= MIN_REREAD && restarts_without_commit(state, subject.group, reader);
+    if (!is_off_by_one && !is_uncommitted) {
         return;
     }
     subject.client = reader->client;
@@ -188,12 +203,8 @@ static void report_topics(const struct kafka_readers *state, struct kafka_findin
         topic->reread = kafka_add64(topic->reread, each->is_shared ? 0 : each->reread);
     }
     for (const struct topic *each = NULL; (each = kafka_lru_next(topics, each)) != NULL;) {
-        const struct kafka_key key = kafka_consumer_key(each->last);
-        const struct kafka_consumer *consumer = kafka_lru_find(state->consumers, &key);
         report_new_partitions(state, report, each);
-        if (consumer != NULL) {
-            report_reread(report, each, consumer);
-        }
+        report_reread(state, report, each);
     }
 }
 
