@@ -7,8 +7,12 @@
  * therefore reported only if it recurs on new connections (MIN_RECURRENCES, MIN_DURATION), if the listener kept running
  * after a reset, or if the cause is evident from one drop. Otherwise, an oversized request is still a note. A wrong API
  * version is reported as unsupported-version, and missing SASL as authentication-failing.
+ *
+ * A close between requests does no harm, unless the client overlooks it and sends its next request there. An idle
+ * timeout then shows in two closes after the same time of silence. That is a warning if the client gave up a write
+ * (closed_writes.h). Otherwise it is a note, as is such a write after a single close that followed a long silence.
  */
-#include "findings/network/links.h"
+#include "findings/network/closed_writes.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"
 
@@ -23,6 +27,9 @@
 
 /* A connection without data for this long is idle. */
 #define MIN_IDLE (10000 * KAFKA_MILLISECOND)
+
+/* Two closes have the same idle timeout if it differs by at most one part in this many. */
+#define IDLE_TOLERANCE 20
 
 /* A time limit shows in at least this many connections, at an age of at least PROMPT. */
 #define MIN_AGES 3
@@ -53,6 +60,7 @@ enum cause {
     ACKS_ZERO,
     AFTER_IDLE,  /* the first request after a pause is reset or never acknowledged */
     UNDELIVERED, /* data is not acknowledged, and no pause explains that */
+    AFTER_CLOSE, /* the broker's side had closed the idle connection before the request */
 };
 
 /* The end of one connection. */
@@ -60,7 +68,7 @@ struct drop {
     enum cause cause;
     const struct kafka_exchange *request; /* the oldest that was pending, or NULL */
     struct kafka_frame_time at;
-    int64_t idle; /* nanoseconds before that request */
+    int64_t idle; /* nanoseconds before that request, or before the close if that came first */
 };
 
 /* The drops with one cause between one client address and one port. */
@@ -78,6 +86,10 @@ struct series {
     int64_t max_age;
     struct kafka_evidence closes; /* of the connections counted in `aged` */
     int64_t max_working_age;      /* maximum age of a connection at its last response */
+    bool has_abandoned_write;
+    struct drop latest;
+    int64_t max_idle;
+    int64_t idle_timeout; /* the silence after which several connections were closed, or 0 */
 };
 
 /* The drops between one client address and one listener. */
@@ -88,9 +100,18 @@ struct route {
     struct series *reset_series;
 };
 
+struct state {
+    struct kafka_lru *listeners;
+    struct kafka_lru *closed_writes;
+};
+
 static void *create(struct kafka_history *history)
 {
-    return kafka_lru_new(history, sizeof(struct listener), 4096);
+    struct state *state = wmem_new(history->scope, struct state);
+
+    state->listeners = kafka_lru_new(history, sizeof(struct listener), 4096);
+    state->closed_writes = kafka_closed_writes_new(history);
+    return state;
 }
 
 struct version_walk {
@@ -115,15 +136,19 @@ static void on_version(void *context, const struct kafka_partition_ref *partitio
     }
 }
 
-static void on_message(void *state, const struct kafka_decoded *message)
+static void on_message(void *context, const struct kafka_decoded *message)
 {
+    const struct state *state = context;
     bool is_early = message->exchange->number <= MAX_FIRST_REQUEST;
 
+    if (message->info.is_request && message->info.api_key == KAFKA_API_PRODUCE) {
+        kafka_closed_writes_track(state->closed_writes, message);
+    }
     if (message->info.is_request || (!is_early && message->exchange->request_size < KAFKA_MIN_SIZE_LIMIT)) {
         return;
     }
     struct listener *listener =
-        kafka_lru_get(state, &(struct kafka_key){.name = message->connection->broker.known.address});
+        kafka_lru_get(state->listeners, &(struct kafka_key){.name = message->connection->broker.known.address});
     listener->max_answered = MAX(listener->max_answered, message->exchange->request_size);
     if (message->info.api_key == KAFKA_API_API_VERSIONS && !kafka_contents(message)->has_errors) {
         (void)kafka_walk_partitions(&message->info.body, on_version, &(struct version_walk){listener, -1});
@@ -182,6 +207,31 @@ static int64_t idle_before_burst(const struct kafka_link *link)
     return link->client->burst.frame == tcp->first_payload_frame && link->client->syn.frame == 0
                ? kafka_time_between(&tcp->all->first_time, &link->client->progress.time)
                : link->client->burst.idle;
+}
+
+/* Returns whether the client sent a request after the close. A TLS alert is no request. */
+static bool is_used_after_close(const struct kafka_link *link)
+{
+    if (link->is_encrypted) {
+        return link->client->tls.data_frame >= link->closed.effective_frame;
+    }
+    return link->connection != NULL && link->connection->last_request->request_frame >= link->closed.effective_frame;
+}
+
+/* Returns the nanoseconds without data before the broker's side closed a connection that the client then used. */
+static int64_t idle_before_close(const struct kafka_link *link)
+{
+    const struct kafka_tls_flow *tls = &link->server->tls;
+
+    /* A closing alert is TCP payload, so the silence ends before it. */
+    if (tls->alert.frame != 0) {
+        return kafka_time_between(tls->data_frame != 0 ? &tls->data_time : &link->tcp->all->first_time,
+                                  &link->closed.time);
+    }
+    if (link->client->burst.frame < link->closed.effective_frame) {
+        return 0;
+    }
+    return idle_before_burst(link) - kafka_time_between(&link->closed.time, &link->client->progress.time);
 }
 
 /* Returns whether an encrypted connection closed soon after the client's unanswered record, or after its handshake. */
@@ -243,6 +293,11 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (!is_closed || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame) {
         return drop;
     }
+    if (!is_reset(link) && is_used_after_close(link) && idle_before_close(link) >= PROMPT) {
+        drop.idle = idle_before_close(link);
+        drop.cause = AFTER_CLOSE;
+        return drop;
+    }
     if (drop.request != NULL && drop.request->request_frame >= link->closed.effective_frame) {
         drop.request = NULL;
     }
@@ -293,6 +348,20 @@ static void add_age(struct series *series, const struct kafka_link *link)
     kafka_evidence_add(&series->closes, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
 }
 
+/* Looks for an idle timeout. A restart also closes idle connections, but all at once. */
+static void add_idle_time(struct series *series, const struct drop *drop)
+{
+    const struct drop *previous = &series->latest;
+    int64_t distance = kafka_time_between(&previous->at.time, &drop->at.time);
+    bool is_same_time = ABS(drop->idle - previous->idle) <= drop->idle / IDLE_TOLERANCE;
+
+    if (previous->at.frame != 0 && is_same_time && ABS(distance) > MAX(PROMPT, drop->idle / IDLE_TOLERANCE)) {
+        series->idle_timeout = drop->idle;
+    }
+    series->max_idle = MAX(series->max_idle, drop->idle);
+    series->latest = *drop;
+}
+
 static void add_drop(struct series *series, struct route *route, const struct kafka_link *link, const struct drop *drop)
 {
     uint32_t size = drop->request != NULL ? drop->request->request_size : 0;
@@ -313,6 +382,7 @@ static void add_drop(struct series *series, struct route *route, const struct ka
     }
     series->resets += is_reset(link);
     add_age(series, link);
+    add_idle_time(series, drop);
     if (route->first.frame == 0) {
         route->first = route->round = drop->at;
     } else if (link->client->syn.frame > route->round.frame) {
@@ -366,6 +436,29 @@ static void describe_time_limit(struct kafka_finding_report *report, struct kafk
     }
 }
 
+static void describe_idle_close(struct kafka_finding_report *report, struct kafka_finding *finding,
+                                const struct series *series)
+{
+    if (series->idle_timeout > 0) {
+        kafka_finding_explain(report, finding,
+                              "The broker's side closes connections after %s of silence. The client notices only when "
+                              "its next request fails",
+                              kafka_describe_duration(report, series->idle_timeout));
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_IDLE_TIMEOUT;
+        finding->severity = series->has_abandoned_write ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+    } else {
+        kafka_finding_observe(report, finding, "The broker's side had closed %s after at least %s of silence",
+                              series->links.count == 1 ? "it" : "one",
+                              kafka_describe_duration(report, series->max_idle));
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_CLOSED;
+        finding->severity = KAFKA_FINDING_NOTE;
+    }
+    if (series->has_abandoned_write) {
+        kafka_finding_observe(report, finding, "A failed write was not retried within %s",
+                              kafka_describe_duration(report, KAFKA_MAX_RETRY_DELAY));
+    }
+}
+
 static const char *describe_request(const struct kafka_finding_report *report, const struct kafka_exchange *request)
 {
     const struct kafka_api *api = kafka_api_find(request->api_key);
@@ -410,6 +503,9 @@ static void describe_cause(const struct kafka_lru *listeners, struct kafka_findi
                               kafka_describe_duration(report, series->first.idle));
         finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_IDLE;
         break;
+    case AFTER_CLOSE:
+        describe_idle_close(report, finding, series);
+        break;
     case UNDELIVERED:
         if (series->links.icmp != NULL && series->links.icmp->kind == KAFKA_ICMP_REJECTED) {
             finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_BLOCKED;
@@ -429,7 +525,7 @@ static const char *describe_drops(const struct kafka_finding_report *report, con
     switch (series->first.cause) {
     case NOT_OFFERED:
     case REMOVED:
-        return wmem_strdup_printf(report->scope, "closed after a %s request",
+        return wmem_strdup_printf(report->scope, "closed after a request for %s",
                                   describe_request(report, series->first.request));
     case MISSING_SASL:
         return "closed without authentication";
@@ -439,6 +535,8 @@ static const char *describe_drops(const struct kafka_finding_report *report, con
         return "closed after a write with acks=0";
     case AFTER_IDLE:
         return series->resets > 0 ? "reset after a pause" : "unresponsive after a pause";
+    case AFTER_CLOSE:
+        return "already closed when a request was sent";
     case UNDELIVERED:
         return series->links.icmp != NULL ? "blocked" : "unresponsive";
     default:
@@ -455,6 +553,10 @@ static void report_series(const struct kafka_lru *listeners, struct kafka_findin
     bool is_evident = cause == NOT_OFFERED || cause == ACKS_ZERO || cause == AFTER_IDLE || cause == UNDELIVERED;
     bool is_harmful = is_recurring || is_evident || series->is_survived;
 
+    if (cause == AFTER_CLOSE) {
+        bool may_be_timeout = series->max_idle >= MIN_IDLE && series->has_abandoned_write;
+        is_harmful = series->idle_timeout > 0 || may_be_timeout;
+    }
     if (!is_harmful && cause != OVERSIZED) {
         return;
     }
@@ -465,7 +567,7 @@ static void report_series(const struct kafka_lru *listeners, struct kafka_findin
         report, kind, links, "%s from %s to %s %s %s", kafka_describe_count(report, links->count, "connection"),
         kafka_link_tally_client_name(report, links), kafka_link_tally_server_name(report, links),
         links->count == 1 ? "was" : "were", describe_drops(report, series));
-    if (cause != UNDELIVERED && cause != AFTER_IDLE) {
+    if (cause != UNDELIVERED && cause != AFTER_IDLE && cause != AFTER_CLOSE) {
         kafka_finding_observe(report, finding, "The broker's side ended %s", links->count == 1 ? "it" : "them");
     }
     finding->severity = is_recurring || cause == NOT_OFFERED ? KAFKA_FINDING_ERROR
@@ -495,16 +597,17 @@ static struct kafka_lru *find_cut_hosts(const struct kafka_lru *listeners, const
     return hosts;
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void report_findings(const void *context, struct kafka_finding_report *report)
 {
+    const struct state *state = context;
     const struct kafka_links links = kafka_links_collect(report);
     struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct series));
     struct kafka_lru *routes = kafka_lru_new_totals(report->scope, sizeof(struct route));
     bool has_black_hole = kafka_report_has_kind(report, KAFKA_FINDING_MTU_BLACK_HOLE);
-    const struct kafka_lru *cut_hosts = find_cut_hosts(state, report, links);
+    const struct kafka_lru *cut_hosts = find_cut_hosts(state->listeners, report, links);
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
-        struct drop drop = classify(state, link);
+        struct drop drop = classify(state->listeners, link);
         const struct kafka_key host = kafka_host_key(link->client);
         struct kafka_key key = kafka_route_key(report, link, link->broker.listener);
         struct route *route = kafka_lru_get(routes, &key);
@@ -515,13 +618,16 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         if (drop.cause != NO_DROP && !is_black_hole(link, has_black_hole)) {
             /* Keep listeners apart only for undelivered data. The other causes usually concern the client. */
             key.name = drop.cause == UNDELIVERED ? key.name : NULL;
-            key.endpoint.port = link->server->sender.port;
+            /* A load balancer has one idle timeout, but may have a port for each broker. */
+            key.endpoint.port = drop.cause == AFTER_CLOSE ? 0 : link->server->sender.port;
             key.category = drop.cause;
-            add_drop(kafka_lru_get(all, &key), route, link, &drop);
+            struct series *series = kafka_lru_get(all, &key);
+            add_drop(series, route, link, &drop);
+            series->has_abandoned_write |= kafka_has_abandoned_write(state->closed_writes, link);
         }
     }
     for (const struct series *each = NULL; (each = kafka_lru_next(all, each)) != NULL;) {
-        report_series(state, report, each);
+        report_series(state->listeners, report, each);
     }
 }
 

@@ -289,6 +289,58 @@ def test_undelivered_requests(t: Traffic, idle=10000, duration=3000):
     retransmit(t, client.tcp, messages.heartbeat_request(999), duration)
 
 
+@expect(
+    "connection-dropped",
+    found().having("after 15.0 s of silence", severity="warning", count=2),
+    found(retry=2000).having("after 15.0 s of silence", severity="note"),
+    found(retry=2001).having("not retried within 2.0 s", severity="warning"),
+    found(silences=(2000, 2000)),
+    absent(silences=(1999, 1999)),
+    absent(notices=True),
+    # Without an idle timeout, the broker may have restarted.
+    found(silences=(15000, 17000)).having("closed one after at least 17.0 s", severity="note"),
+    found(silences=(10000,)).having("The broker or a proxy restarted", severity="note"),
+    absent(silences=(9999,)),
+    absent(silences=(10000,), retry=100),
+)
+def test_a_write_after_an_idle_close(t: Traffic, silences=(15000, 15000), retry=3000, notices=False):
+    client = Client(t)
+    client.produce(t.batch())
+    for offset, silence in enumerate(silences, 1):
+        t.wait(silence)
+        client.tcp.flags(SERVER, FIN | ACK)
+        client.tcp.flags(CLIENT, FIN | ACK if notices else ACK)
+        t.wait(1000)
+        if not notices:
+            client.produce(t.batch(key=b"failed %d" % offset), None)
+            client.tcp.flags(SERVER, RST)
+        t.wait(retry)
+        client = Client(t)
+        client.produce(t.batch(key=b"next %d" % offset), offset)
+
+
+@expect(
+    "connection-dropped",
+    found().having("after 15.0 s of silence", severity="note"),
+    found(has_alert=True).having("after 15.0 s of silence"),
+    absent(sends_alert=True),
+    absent(is_one_event=True),
+)
+def test_encrypted_data_after_an_idle_close(t: Traffic, has_alert=False, sends_alert=False, is_one_event=False):
+    for count in [2] if is_one_event else [1, 1]:
+        connections = [tls_connection(t) for _ in range(count)]
+        t.wait(15000)
+        for connection in connections:
+            if has_alert:
+                connection.response(TLS_ALERT)
+            connection.flags(SERVER, FIN | ACK)
+            connection.flags(CLIENT, ACK)
+        t.wait(1000)
+        for connection in connections:
+            connection.request(TLS_ALERT if sends_alert else tls_record())
+            connection.flags(SERVER, RST)
+
+
 @expect("connection-dropped", found().having(count=3), absent(count=2), absent(age=2001))
 def test_encrypted_connections_are_closed(t: Traffic, count=3, age=2000):
     for _ in range(count):
