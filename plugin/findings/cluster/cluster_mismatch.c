@@ -115,10 +115,16 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             finding->severity = KAFKA_FINDING_NOTE;
             continue;
         }
-        kafka_finding_observe(report, finding,
-                              "It belongs to cluster %s according to %s, but to cluster %s according to %s",
-                              claims[0].cluster_id, claims[0].connection->broker.known.address, claims[1].cluster_id,
-                              claims[1].connection->broker.known.address);
+        const char *sources[] = {claims[0].connection->broker.known.address,
+                                 claims[1].connection->broker.known.address};
+        if (g_strcmp0(sources[0], sources[1]) == 0) {
+            kafka_finding_observe(report, finding, "%s answered for both cluster %s and cluster %s", sources[0],
+                                  claims[0].cluster_id, claims[1].cluster_id);
+        } else {
+            kafka_finding_observe(report, finding,
+                                  "It belongs to cluster %s according to %s, but to cluster %s according to %s",
+                                  claims[0].cluster_id, sources[0], claims[1].cluster_id, sources[1]);
+        }
         finding->broker = listener->id;
     }
 }
