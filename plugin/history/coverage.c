@@ -392,6 +392,7 @@ static void count_encrypted(const struct counter *counter, const struct kafka_tc
         kafka_is_related_port(counter->all, counter->settings, tcp->translated.port)) {
         add(counter, KAFKA_OMITTED_TLS_NO_KEYS,
             !tcp->has_tls_handshake || has_undecrypted_data(&tcp->flows[0]) || has_undecrypted_data(&tcp->flows[1]));
+        counter->total->has_broker_tls = true;
         counter->total->missing_handshakes += !tcp->has_tls_handshake;
     }
 }

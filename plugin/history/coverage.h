@@ -68,8 +68,9 @@ struct kafka_coverage {
         unread_tls;              /* KAFKA_OMITTED_TLS_NO_KEYS, plus connections on unrelated ports or without data */
     uint64_t missing_handshakes; /* among KAFKA_OMITTED_TLS_NO_KEYS */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
-    bool has_kafka;  /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
-    bool has_copies; /* of Kafka connections (net/copies.h) */
+    bool has_broker_tls; /* one of `unread_tls` goes to a port that brokers use */
+    bool has_kafka;      /* the start of a request or an ICMP error was seen, even if `messages` is 0 */
+    bool has_copies;     /* of Kafka connections (net/copies.h) */
     bool has_proxy_headers;
     /* Client and server endpoints of up to 64 connections that ended before their copies. */
     struct kafka_endpoint short_legs[64][2];

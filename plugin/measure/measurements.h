@@ -53,6 +53,7 @@ struct kafka_activity {
 
     /* Fetch responses that waited for the minimum bytes, or produced batches that were open for long. */
     struct kafka_occurrences held;
+    bool has_created;    /* one of `lookups` made the broker create the topic */
     bool has_advanced;   /* a commit was above the previous one */
     bool lacks_records;  /* a truncated message may hide records */
     bool lacks_requests; /* a session's topics were not counted: it was too large, or another sender's */

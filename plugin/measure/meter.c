@@ -209,6 +209,16 @@ static void count_lookups(struct kafka_meter *meter, const struct kafka_decoded 
     }
 }
 
+static void count_created(struct kafka_meter *meter, const struct kafka_decoded *response)
+{
+    wmem_array_t *all = kafka_exchange_state(response)->created;
+
+    for (uint32_t i = 0; i < kafka_list_count(all); i++) {
+        const struct kafka_created_topic *created = wmem_array_index(all, i);
+        get_topic(meter, created->topic)->activity.has_created = true;
+    }
+}
+
 /* Records each topic's partition count from a Metadata response, which lists the partitions topic by topic. */
 static void count_partitions(const struct kafka_meter *meter, const struct kafka_decoded *response)
 {
@@ -394,6 +404,7 @@ void kafka_meter_add_message(struct kafka_meter *meter, const struct kafka_decod
         count_lookups(meter, message);
     } else if (api_key == KAFKA_API_METADATA) {
         count_partitions(meter, message);
+        count_created(meter, message);
     } else if (!message->info.is_request && kafka_exchange_state(message)->offsets != NULL) {
         count_offsets(meter, message, kafka_exchange_state(message)->offsets);
     }

@@ -326,6 +326,7 @@ static void add_lookups(const struct builder *builder, const struct kafka_metere
         }
         if (sum != NULL) {
             kafka_occurrences_merge(&sum->row.activity.lookups, &part->activity.lookups);
+            sum->row.activity.has_created |= part->activity.has_created;
         }
     }
 }

@@ -208,6 +208,9 @@ static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct
         warning = (struct kafka_warning){.kind = "tls-redacted",
                                          "not decrypted, and overwritten by the redaction",
                                          "do not share the keys, but redact the original again with --keylog"};
+    } else if (needs_keys && !coverage->has_broker_tls && !has_key_log()) {
+        warning.option = wmem_strdup_printf(scope, "-o kafka.tcp.ports:%u", omitted[kind].port);
+        warning.remedy = "if this is Kafka, add {option} to measure it without keys";
     } else if (needs_keys && coverage->missing_handshakes == omitted[kind].count) {
         warning.option = NULL;
         warning.problem = "not decrypted because the capture lacks the handshake";

@@ -147,3 +147,11 @@ def test_one_warning_about_keys(scratch: Path, command: str) -> None:
 def test_chunks_have_one_warning_about_keys(kind: str) -> None:
     (found,) = summarize([[replace(ONLY_TLS, count=3, option="a")], [replace(ONLY_TLS, kind=kind, count=2)]])
     assert (found.kind, found.problem) == (kind, "at least 3 TLS connections were not decrypted")
+
+
+@pytest.mark.parametrize("options", [[], ["--window-size=20K"]], ids=["whole", "windows"])
+def test_tls_on_an_unusual_port_names_the_option(options: list[str]) -> None:
+    path = case("measured/tls-on-port-443")
+    result = kafka_pcap("findings", path, *options)
+    assert "Measured in" not in result.stdout and "add --ports 443 to measure it" in result.stderr
+    assert "to 10.40.2.80:443" in kafka_pcap("findings", path, "--ports=443", *options).stdout

@@ -434,7 +434,7 @@ static void write_footer(struct kafka_report *report)
 {
     const struct kafka_findings_result *result = kafka_findings_result(report);
 
-    if (result->measured == NULL) {
+    if (result->measured == NULL || result->measured->lines == NULL) {
         return;
     }
     if (report->writer->format == &paragraph_format) {

@@ -56,7 +56,7 @@ struct context {
     int64_t length;                   /* of the capture, in nanoseconds */
     struct kafka_lru *hosts;          /* client ID → the number of its addresses */
     struct kafka_lru *names;          /* client → its name in the lines */
-    const char *gap;                  /* what keeps messages from being measured, or NULL */
+    bool has_gap;                     /* some messages could not be measured */
     struct kafka_measured_line *line; /* receives the values */
 };
 
@@ -187,16 +187,13 @@ static void append_records(const struct context *context, wmem_strbuf_t *line, w
 }
 
 /* Ends a line about messages. If it is empty, that means `absence` only if all messages were read. */
-static void append_gap(const struct context *context, wmem_strbuf_t *line, const char *absence)
+static void end_line(const struct context *context, wmem_strbuf_t *line, const char *absence)
 {
     if (wmem_strbuf_get_len(line) == 0) {
-        context->line->is_unknown = context->gap != NULL;
-        wmem_strbuf_append(line, context->gap != NULL ? "unknown" : absence);
+        context->line->is_unknown = context->has_gap;
+        wmem_strbuf_append(line, context->has_gap ? "unknown" : absence);
     }
-    if (context->gap != NULL) {
-        wmem_strbuf_append_printf(line, "; %s", context->gap);
-        context->line->is_partial = true;
-    }
+    context->line->is_partial |= context->has_gap;
 }
 
 static const char *address_of(const struct context *context, const struct kafka_tcp_flow *flow)
@@ -318,7 +315,7 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
                                   name_of(context, slowest->key.client));
     }
     append_lookups(context, line);
-    append_gap(context, line, "none seen");
+    end_line(context, line, "none seen");
 }
 
 static void add_contact(const struct context *context, struct kafka_lru *all, const struct kafka_tcp_flow *client,
@@ -443,7 +440,7 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
     if (sent.name != NULL && acknowledged == 0 && without_acks.total == 0 && duplicates.total == 0) {
         wmem_strbuf_append_printf(
             line, "%s%" PRId64 " record%s sent, %s (%s)", bound, sent.total, kafka_plural(sent.total),
-            unanswered.total == 0 || context->gap == NULL ? "none acknowledged" : "outcome unknown", sent.name);
+            unanswered.total == 0 || !context->has_gap ? "none acknowledged" : "outcome unknown", sent.name);
     } else if (sent.name != NULL && sent.total == without_acks.total) {
         wmem_strbuf_append_printf(line, "%s%" PRId64 " record%s sent with acks=0", bound, sent.total,
                                   kafka_plural(sent.total));
@@ -453,7 +450,7 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
         append_count(line, &without_acks, "sent with acks=0");
         append_count(line, &duplicates, "already stored");
         append_count(line, &failed, "failed");
-        append_count(line, &unanswered, context->gap == NULL ? "unanswered" : "with unknown outcome");
+        append_count(line, &unanswered, !context->has_gap ? "unanswered" : "with unknown outcome");
         if (failing != NULL) {
             wmem_strbuf_append_printf(line, "; none acknowledged for %s (%s)",
                                       kafka_describe_topic(context->report, failing->key.topic),
@@ -462,7 +459,7 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
     }
     append_uncontacted(context, line);
     append_records(context, line, context->measured->producers);
-    append_gap(context, line, "no records seen");
+    end_line(context, line, "no records seen");
 }
 
 /* The member that has gone longest without a Fetch request, although it may have partitions. */
@@ -510,6 +507,46 @@ static void append_unread(const struct context *context, wmem_strbuf_t *line)
     }
 }
 
+/* Returns the set of topics from which some consumer has received records. */
+static struct kafka_lru *collect_read_topics(const struct context *context)
+{
+    struct kafka_lru *topics = kafka_lru_new_totals(context->report->scope, 0);
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->consumers) {
+        if (kafka_totals_records(&row->totals) > 0) {
+            (void)kafka_lru_add(topics, &(struct kafka_key){.topic = row->key.topic});
+        }
+    }
+    return topics;
+}
+
+/* Appends a consumer that waits on a topic that its own lookup created, as happens if the name is misspelled. */
+static void append_created(const struct context *context, wmem_strbuf_t *line)
+{
+    const struct kafka_lru *read = collect_read_topics(context);
+    const struct kafka_topic_row *first = NULL;
+    struct kafka_lru *sums = new_sums(context);
+    struct standout created = {0};
+
+    KAFKA_FOR_EACH (const struct kafka_topic_row, row, context->measured->consumers) {
+        bool is_waiting = row->activity.has_created && !row->is_idle && row->records == 0;
+        if (is_waiting && kafka_lru_find(read, &(struct kafka_key){.topic = row->key.topic}) == NULL) {
+            add_to(&created, sums, 1, name_of(context, row->key.client));
+            first = first != NULL ? first : row;
+        }
+    }
+    put_sum(context, "empty_created_topics", &created);
+    if (first == NULL) {
+        return;
+    }
+    wmem_strbuf_append_printf(line, "; %s created topic %s by looking it up and received nothing",
+                              name_of(context, first->key.client),
+                              kafka_describe_topic(context->report, first->key.topic));
+    if (created.total > 1) {
+        wmem_strbuf_append_printf(line, " (and %" PRId64 " similar)", created.total - 1);
+    }
+}
+
 static void describe_reads(const struct context *context, wmem_strbuf_t *line)
 {
     struct kafka_lru *sums = new_sums(context);
@@ -541,7 +578,7 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
         (struct kafka_measured_value){"max_committed_lag", kafka_cell_if(has_lag, kafka_cell_integer(lag.largest)),
                                       lag.name, kafka_cell_integer(lag.largest)});
     context->line->is_partial = is_incomplete;
-    wmem_strbuf_append(line, delivered == 0 && (is_incomplete || context->gap != NULL)
+    wmem_strbuf_append(line, delivered == 0 && (is_incomplete || context->has_gap)
                                  ? "deliveries unknown"
                                  : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " consumed",
                                                       is_incomplete ? "at least " : "", delivered));
@@ -551,12 +588,13 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
     if (lag.largest >= MIN_LAG) {
         wmem_strbuf_append_printf(line, "; committed lag of at least %" PRId64 " (%s)", lag.largest, lag.name);
     }
+    append_created(context, line);
     append_unread(context, line);
     append_pause(context, line);
     if (!has_consumer) {
         wmem_strbuf_truncate(line, 0);
     }
-    append_gap(context, line, "no consumer seen");
+    end_line(context, line, "no consumer seen");
 }
 
 /* Appends the group with the highest lag whose last member in the capture has left. */
@@ -622,7 +660,7 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
                                   silent->key.group->id);
     }
     append_departed(context, line);
-    append_gap(context, line, "no members seen");
+    end_line(context, line, "no members seen");
 }
 
 static const char *size(const struct context *context, int64_t bytes)
@@ -834,6 +872,7 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
     }
 }
 
+/* Returns what keeps messages from being measured, or NULL. Beside other messages, TLS is left to its own line. */
 static const char *describe_gap(const struct context *context)
 {
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
@@ -847,7 +886,7 @@ static const char *describe_gap(const struct context *context)
         expected += row->requests - row->without_acks;
         responses += row->responses;
     }
-    if (context->encrypted > 0) {
+    if (context->encrypted > 0 && kafka_list_count(context->measured->clients) == 0) {
         wmem_strbuf_append_printf(text, ", %" PRId64 " connection%s encrypted", context->encrypted,
                                   kafka_plural(context->encrypted));
     }
@@ -905,13 +944,30 @@ static void merge_unknown(const struct context *context, wmem_array_t *lines)
             first = line;
         } else if (line->is_unknown) {
             bool has_others = wmem_strbuf_get_len(others) > 0;
-            first->text =
-                wmem_strdup_printf(context->report->scope, "unknown, as are %s%s%s; %s", wmem_strbuf_get_str(others),
-                                   has_others ? " and " : "", line->section, context->gap);
+            first->text = wmem_strdup_printf(context->report->scope, "unknown, as are %s%s%s",
+                                             wmem_strbuf_get_str(others), has_others ? " and " : "", line->section);
             wmem_strbuf_append_printf(others, "%s%s", has_others ? ", " : "", line->section);
             line->text = NULL;
         }
     }
+}
+
+/* Names the gap once, in the first line about messages. */
+static void append_gap(const struct context *context, wmem_array_t *lines, const char *gap)
+{
+    KAFKA_FOR_EACH (struct kafka_measured_line, line, lines) {
+        if (strcmp(line->section, "requests") == 0) {
+            line->text = wmem_strdup_printf(context->report->scope, "%s; %s", line->text, gap);
+        }
+    }
+}
+
+/* Returns whether the capture has neither a message nor a connection to a broker. */
+static bool is_empty(const struct context *context)
+{
+    bool has_messages = kafka_list_count(context->measured->clients) > 0 || context->measured->unmatched > 0;
+
+    return !has_messages && context->links.begin == context->links.end;
 }
 
 const struct kafka_measured *kafka_measure(const struct kafka_finding_report *report, bool is_filtered)
@@ -943,7 +999,8 @@ const struct kafka_measured *kafka_measure(const struct kafka_finding_report *re
     }
     context.paths = kafka_tcp_paths_collect(report, context.links);
     context.length = MAX(kafka_time_between(&report->history->tcp->first_time, &report->history->tcp->last_time), 0);
-    context.gap = describe_gap(&context);
+    const char *gap = describe_gap(&context);
+    context.has_gap = gap != NULL || context.encrypted > 0;
     set_title(&context, is_filtered);
     /* Any section may lack values if a whole connection or direction is missing. */
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
@@ -962,10 +1019,14 @@ const struct kafka_measured *kafka_measure(const struct kafka_finding_report *re
                            sizeof(struct kafka_measured_line *));
         }
     }
-    if (context.encrypted > 0) {
-        merge_unknown(&context, result->sections);
+    merge_unknown(&context, result->sections);
+    if (gap != NULL) {
+        append_gap(&context, result->sections, gap);
     }
     KAFKA_FOR_EACH (struct kafka_measured_line, line, result->sections) {
+        if (is_empty(&context)) {
+            line->text = NULL;
+        }
         if (line->text != NULL) {
             kafka_list_add(&result->lines, report->scope, (const void *)&line, sizeof(struct kafka_measured_line *));
         }

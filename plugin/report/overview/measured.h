@@ -15,7 +15,7 @@ struct kafka_measured_value {
 
 struct kafka_measured_line {
     const char *section;  /* stable identifier, such as "reads" */
-    const char *text;     /* such as "594 consumed, 117 redelivered (log-shippers)"; NULL if another line covers it */
+    const char *text;     /* such as "594 consumed, 117 redelivered (log-shippers)"; NULL if it has nothing to add */
     wmem_array_t *values; /* struct kafka_measured_value *; the same names for any capture */
     bool is_partial;      /* some traffic could not be measured */
     bool is_unknown;      /* nothing could be measured */
@@ -24,7 +24,7 @@ struct kafka_measured_line {
 struct kafka_measured {
     struct kafka_measured_line title; /* such as "Measured in 59 s" */
     wmem_array_t *sections;           /* struct kafka_measured_line * */
-    wmem_array_t *lines;              /* those of them that have a text */
+    wmem_array_t *lines;              /* those of them that have a text; NULL if there is nothing to measure */
 };
 
 /*

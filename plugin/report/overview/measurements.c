@@ -13,7 +13,7 @@ static const struct kafka_column columns[COLUMNS] = {
     [COLUMN_SECTION] = {"section", KAFKA_CELL_STRING,
                         "capture, connections, requests, writes, reads, groups, encrypted, path or contents",
                         .text = KAFKA_SHOW_ALWAYS},
-    [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "Human-readable text; null if an earlier row covers the section",
+    [COLUMN_TEXT] = {"text", KAFKA_CELL_STRING, "Human-readable text; null if the section has nothing to add",
                      .text = KAFKA_SHOW_ALWAYS},
     [COLUMN_PARTIAL] = {"partial", KAFKA_CELL_BOOLEAN, "Some traffic could not be measured, so a count of 0 is null",
                         .text = KAFKA_SHOW_NEVER},
@@ -71,7 +71,7 @@ static void finish(struct kafka_report *report)
 
     if (kafka_format_is_text(report->writer->format)) {
         kafka_writer_remove_columns(report->writer);
-        if (measured != NULL) {
+        if (measured != NULL && measured->lines != NULL) {
             kafka_measured_write(report->writer, measured);
         }
     } else if (measured != NULL) {

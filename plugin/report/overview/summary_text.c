@@ -209,7 +209,7 @@ void kafka_summary_write_text(struct kafka_report *report, const struct kafka_fi
     }
     write_omitted(writer, findings, MAX_FINDINGS, "kafka,findings");
     write_statement(writer, "", &capture[KAFKA_SUMMARY_TITLE]);
-    if (result->measured != NULL) {
+    if (result->measured != NULL && result->measured->lines != NULL) {
         kafka_writer_end_line(writer, "\n");
         kafka_measured_write(writer, result->measured);
     }

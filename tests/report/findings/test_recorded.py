@@ -151,5 +151,5 @@ def test_a_truncated_capture_says_so(scratch: Path) -> None:
     subprocess.run(["editcap", "-s", "120", case("drills/healthy-broker-restart"), scratch / "part.pcapng"], check=True)
     lines = measured(scratch / "part.pcapng")
     assert lines["requests"].endswith("; 1150 messages truncated") and "looked up" not in lines["requests"]
-    assert lines["writes"] == lines["groups"] == "unknown; 1150 messages truncated"
-    assert lines["reads"] == "deliveries unknown; 1150 messages truncated"
+    assert lines["writes"] == "unknown, as are groups" and "groups" not in lines
+    assert lines["reads"] == "deliveries unknown"

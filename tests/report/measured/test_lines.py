@@ -17,6 +17,7 @@ from tests.report.findings.sides import absent, expect, found
 from tests.report.measured.test_rows import NOT_LEADER, aged
 
 LABELS = ["connections", "requests", "writes", "reads", "groups", "path"]
+MERGED = ["connections", "requests", "writes", "reads", "path"]  # if both reads and groups are unknown
 
 
 def text_of(path: Path, spec: str = "findings") -> str:
@@ -114,7 +115,42 @@ def test_brief_failures_are_only_measured(scratch: Path) -> None:
 def test_what_cannot_be_read_is_unknown() -> None:
     lines = measured(case("tls-without-keys"), ["connections", "requests", "encrypted", "path"])
     assert lines["requests"] == "unknown, as are writes, reads and groups; 1 connection encrypted"
-    assert "outcome unknown" in measured(case("setups/requests-only"))["writes"]
+    assert "outcome unknown" in measured(case("setups/requests-only"), MERGED)["writes"]
+
+
+def test_a_stray_tls_packet_is_mentioned_once() -> None:
+    headline, block = text_of(case("measured/stray-tls-packet")).split("Measured in")
+    assert headline.count("1 encrypted connection") == 1
+    assert re.findall(r".*encrypted", block) == ["  encrypted"]
+    rows = table(case("measured/stray-tls-packet"), "measurements", check_stderr=False)
+    assert all(row["partial"] for row in rows if row["section"] in ("requests", "writes", "reads", "groups"))
+
+
+def test_tls_on_an_unusual_port_names_the_option() -> None:
+    path = case("measured/tls-on-port-443")
+    assert text_of(path) == "No Kafka messages could be read\n"
+    assert text_of(path, "measurements") == "" and "Measured in" not in text_of(path, "summary")
+    (warning,) = table(path, "warnings", check_stderr=False)
+    assert (warning["kind"], warning["option"]) == ("only-tls", "-o kafka.tcp.ports:443")
+    assert "to 10.40.2.80:443" in tables.measured(path, warning["option"].split())["encrypted"]
+    assert "keylog" in table(case("tls-without-keys"), "warnings", check_stderr=False)[0]["option"]
+
+
+@pytest.mark.parametrize(
+    ("name", "client", "topic"),
+    [
+        ("measured/lookup-creates-topic", "tracking-mail", "shipment.updates"),
+        ("measured/lookup-creates-topic-java", "invoice-mailer", "invoice.events"),
+        ("measured/lookup-creates-topic-kafkajs", "welcome-sender", "customer-singups"),
+        ("drills/healthy-consumer-creates-topic", None, None),
+        ("drills/healthy-producer-creates-topic", None, None),
+    ],
+)
+def test_a_consumer_creates_a_misspelled_topic(name: str, client: str | None, topic: str | None) -> None:
+    (reads,) = (row for row in table(case(name), "measurements", check_stderr=False) if row["section"] == "reads")
+    said = re.findall(r"(\S+) created topic (\S+) by looking it up and received nothing", reads["text"])
+    assert said == ([(client, topic)] if client else [])
+    assert reads["standouts"].get("empty_created_topics") == ({"name": client, "value": 1} if client else None)
 
 
 def test_failed_connections_name_the_host() -> None:
@@ -132,7 +168,8 @@ def test_most_messages_are_truncated(scratch: Path, large: bool, status: int) ->
     subprocess.run(["editcap", "-s", "200", traffic.write(scratch / "whole.pcap"), path], check=True)
     command = Tshark().command(["-r", path, "-q", "-z", "kafka,findings,fail=note"])
     assert subprocess.run(command, capture_output=True, check=False).returncode == status
-    assert measured(path)["writes"].endswith("; 10 messages truncated")
+    lines = measured(path, MERGED)
+    assert lines["requests"].endswith("; 10 messages truncated") and str(lines).count("truncated") == 1
 
 
 @expect(
@@ -193,10 +230,11 @@ def test_a_gap_does_not_hide_a_stalled_consumer(scratch: Path) -> None:
     Client(traffic, "writer", topic=Topic("other")).produce(traffic.batch(30), 0)
     path = scratch / "truncated.pcap"
     subprocess.run(["editcap", "-s", "200", traffic.write(scratch / "whole.pcap"), path], check=True)
-    assert measured(path)["reads"] == (
-        "deliveries unknown; committed lag of at least 5000 (group); no Fetch in the last 8.0 s (app); "
-        "1 message truncated"
+    lines = measured(path)
+    assert lines["reads"] == (
+        "deliveries unknown; committed lag of at least 5000 (group); no Fetch in the last 8.0 s (app)"
     )
+    assert lines["requests"].endswith("; 1 message truncated")
 
 
 def test_hosts_that_share_a_client_id(scratch: Path) -> None:

@@ -71,9 +71,7 @@ def test_tunnel_with_only_its_last_connection_captured_outside(scratch: Path) ->
 def test_one_direction(scratch: Path) -> None:
     lines = measured(case("setups/requests-only"))
     assert lines["requests"] == "12 sent, 0 answered; no responses captured"
-    assert lines["writes"] == (
-        "20 records sent, outcome unknown (client); median age up to 5.1 s (client); no responses captured"
-    )
+    assert lines["writes"] == "20 records sent, outcome unknown (client); median age up to 5.1 s (client)"
     responses = [
         packet for packet in read_packets(case("setups/redirect-halves")) if packet[1][34:36] == (9092).to_bytes(2)
     ]
@@ -82,4 +80,5 @@ def test_one_direction(scratch: Path) -> None:
         (case("setups/broker-on-irc-port"), "no messages read"),
     ]:
         lines = measured(path)
-        assert {lines[label] for label in ("requests", "writes", "reads", "groups")} == {f"unknown; {gap}"}
+        assert lines["requests"] == f"unknown, as are writes, reads and groups; {gap}"
+        assert not {"writes", "reads", "groups"} & set(lines)

@@ -16,6 +16,7 @@ NO_MESSAGES = ("only-tls", "no-messages", "builtin-dissector")
 # A run has at most one of these: the first if it found no message.
 NO_KEYS = ("only-tls", "tls-no-keys")
 KEYS_REMEDY = "if this is Kafka, capture it with kafka-pcap record, or supply the handshakes and --keylog FILE"
+PORTS_OPTION = "-o kafka.tcp.ports:"
 # The notes on --topic and --group.
 NOT_SEEN, FILTERED = ("topic-not-seen", "group-not-seen"), ("filtered-findings", "filtered-events")
 # In warnings about the input, the plugin excludes the overlap from counts with these units.
@@ -82,6 +83,8 @@ def _own_option(option: str) -> str:
     """Returns tshark's arguments as a user of kafka-pcap would give them."""
     if option.startswith("-o tls.keylog_file:"):
         return "--keylog FILE"
+    if option.startswith(PORTS_OPTION):
+        return f"--ports {option.removeprefix(PORTS_OPTION)}"
     if ports := re.findall(r"-d tcp\.port==(\d+),kafka", option):
         return f"--ports {','.join(ports)}"
     if ports := re.findall(r"-d udp\.port==(\d+),vxlan", option):
@@ -159,13 +162,14 @@ def summarize(chunks: list[list[Problem]]) -> list[Problem]:
     for warnings in chunks:
         for each in distinct(warnings):
             if len(chunks) > 1 and each.kind in NO_KEYS and each.count:  # A handshake may be in another chunk.
+                needs_port = is_empty and (each.option or "").startswith(PORTS_OPTION)
                 each = replace(
                     each,
                     kind="only-tls" if is_empty else "tls-no-keys",
                     problem="1 TLS connection was not decrypted",
                     template="{count} TLS connections were not decrypted",
-                    remedy=KEYS_REMEDY,
-                    option="-o tls.keylog_file:FILE",
+                    remedy=each.remedy if needs_port else KEYS_REMEDY,
+                    option=each.option if needs_port else "-o tls.keylog_file:FILE",
                 ).with_count(each.count, at_least=False)
             kinds[each.kind, each.option, each.filter, each.count is None and each.message].append(each)
     combined = _subtract_rechecked(list(map(_combine, kinds.values())))

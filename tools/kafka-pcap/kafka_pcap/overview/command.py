@@ -256,7 +256,7 @@ class Command:
             yield from layout.findings(
                 result.rows, DEFAULT_FULL if args.full is None else args.full, result.start, name
             )
-        if self.table == "findings" and result.measurements:
+        if self.table == "findings" and layout.has_measurements(result.measurements):
             yield ""
             yield from layout.measurements(result.measurements, name, MAX_WINDOWS, bool(_options(args, *SELECTIONS)))
 

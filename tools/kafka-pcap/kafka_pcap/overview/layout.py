@@ -84,8 +84,15 @@ def findings(rows: list[Row], full: int, start: float | None, name: Namer) -> It
             yield from _details(row, start, name)
 
 
+def has_measurements(rows: list[Row]) -> bool:
+    """Returns whether the rows of kafka,measurements have more to show than their titles."""
+    return any(row["text"] and row["section"] != "capture" for row in rows)
+
+
 def measurements(rows: list[Row], name: Namer, limit: int | None = None, is_filtered: bool = False) -> Iterator[str]:
     """Shows up to `limit` windows. Each starts with a row for its title, which names it if there are several."""
+    if not has_measurements(rows):
+        return
     starts = [index for index, row in enumerate(rows) if row["section"] == "capture"]
     for start, end in list(pairwise([*starts, len(rows)]))[:limit]:
         first = rows[start]
@@ -95,7 +102,9 @@ def measurements(rows: list[Row], name: Namer, limit: int | None = None, is_filt
             title += f" ({name(first['file'])}{period})"
         yield from [""] * (start > 0) + [printable(title)]
         for row in rows[start + 1 : end]:
-            items = re.split(r"(?<=;) ", row["text"]) if row["section"] == "encrypted" else filter(None, [row["text"]])
+            if row["text"] is None:
+                continue
+            items = re.split(r"(?<=;) ", row["text"]) if row["section"] == "encrypted" else [row["text"]]
             for index, item in enumerate(items):
                 yield from _wrap(f"  {'' if index else row['section']:13}", item, breaks=BETWEEN_PHRASES)
     if limit and len(starts) > limit:
