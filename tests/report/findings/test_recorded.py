@@ -24,7 +24,8 @@ from tests.report.findings.slices import slices
 
 ROWS = list(csv.DictReader((CASES / "recorded.tsv").read_text(encoding="utf-8").splitlines(), delimiter="\t"))
 LISTED = {row["capture"]: row["listed"] for row in ROWS}
-HEALTHY = [row["capture"] for row in ROWS if row["kind"] == "-"]
+# A healthy capture may have a note.
+HEALTHY = [row["capture"] for row in ROWS if row["kind"] == "-" or "/healthy-" in row["capture"]]
 # The default run has one capture for each kind of finding, and a healthy one.
 QUICK = {row["kind"]: row["capture"] for row in ROWS}.values()
 
