@@ -6,6 +6,7 @@
 #include "containers/hash.h"
 #include "findings/lru.h"
 #include "history/times.h"
+#include "model/clusters.h"
 
 enum {
     COLUMN_BROKER,
@@ -98,6 +99,7 @@ struct series {
     struct key key;
     GArray *processing; /* int64_t */
     int64_t totals[COMPONENT_COUNT];
+    const char *cluster; /* label (model/clusters.h); a load balancer may lead to several */
 };
 
 struct latency {
@@ -124,8 +126,9 @@ static void free_series(void *data)
     g_free(series);
 }
 
-static void add_samples(GHashTable *all, const struct key *key, const void *samples, unsigned count,
-                        const int64_t totals[COMPONENT_COUNT])
+/* Returns the series that received the samples. */
+static struct series *add_samples(GHashTable *all, const struct key *key, const void *samples, unsigned count,
+                                  const int64_t totals[COMPONENT_COUNT])
 {
     struct series *series = g_hash_table_lookup(all, key);
 
@@ -139,6 +142,7 @@ static void add_samples(GHashTable *all, const struct key *key, const void *samp
     for (size_t i = 0; i < COMPONENT_COUNT; i++) {
         series->totals[i] += CLAMP(totals[i], 0, INT64_MAX - series->totals[i]);
     }
+    return series;
 }
 
 static void add_response(struct latency *latency, struct key key)
@@ -154,7 +158,7 @@ static void add_response(struct latency *latency, struct key key)
                                                  times.unknown, times.round_trip, !times.has_round_trip};
     key.api = kafka_api_text(exchange->api_key);
     latency->lacks_round_trip |= !times.has_round_trip;
-    add_samples(latency->series, &key, &processing, 1, components);
+    (void)add_samples(latency->series, &key, &processing, 1, components);
 }
 
 static void on_topic(void *latency, const struct kafka_topic *topic)
@@ -238,7 +242,7 @@ static void add_row(void *data, void *report)
         [COLUMN_ROUND_TRIP] = kafka_cell_if(series->totals[WITHOUT_ROUND_TRIP] < series->processing->len,
                                             kafka_cell_nanoseconds(series->totals[ROUND_TRIP])),
         [COLUMN_ROUND_TRIP_UNKNOWN] = kafka_cell_integer(series->totals[WITHOUT_ROUND_TRIP]),
-        [COLUMN_CLUSTER_ID] = kafka_cell_string(kafka_report_broker(series->key.broker).node.cluster),
+        [COLUMN_CLUSTER_ID] = kafka_cell_string(kafka_cluster_id(series->cluster)),
     };
     kafka_report_add_row(report, row);
 }
@@ -272,7 +276,9 @@ static void finish(struct kafka_report *report)
         struct key resolved = series->key;
         resolved.broker = find_representative(brokers, resolved.broker);
         resolved.topic = kafka_use_topic_name(resolved.topic);
-        add_samples(merged, &resolved, series->processing->data, series->processing->len, series->totals);
+        struct series *sum =
+            add_samples(merged, &resolved, series->processing->data, series->processing->len, series->totals);
+        sum->cluster = kafka_clusters_join(sum->cluster, kafka_report_broker(series->key.broker).node.cluster);
     }
     kafka_report_add_sorted(report, merged, compare_series, add_row);
     g_hash_table_destroy(merged);

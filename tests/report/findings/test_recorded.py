@@ -95,6 +95,12 @@ def test_the_ack_of_a_fin_does_not_blame_the_network_for_a_frozen_broker() -> No
     assert rows and not [row for row in rows if "network" in row["reason"]]
 
 
+def test_latency_names_no_cluster_for_an_address_that_leads_to_two() -> None:
+    rows = table(case("drills/one-balancer-for-two-clusters"), "latency", check_stderr=False)
+    assert {row["cluster_id"] for row in rows if row["broker_address"] == "10.72.0.41:9092"} == {None}
+    assert len({row["cluster_id"] for row in rows if row["api"] == "Produce"} - {None}) == 2
+
+
 def test_an_alert_does_not_make_a_listener_plaintext() -> None:
     (row,) = findings(case("drills/plaintext-at-tls-listener"))
     assert "does not use TLS" not in text_of(row)
