@@ -387,12 +387,14 @@ static uint16_t server_port(const struct counter *counter, const struct kafka_tc
 
 static void count_encrypted(const struct counter *counter, const struct kafka_tcp *tcp)
 {
+    bool is_related = kafka_is_related_port(counter->all, counter->settings, counter->port) ||
+                      kafka_is_related_port(counter->all, counter->settings, tcp->translated.port);
+
     add_to(counter, &counter->total->unread_tls, 1);
-    if (kafka_is_related_port(counter->all, counter->settings, counter->port) ||
-        kafka_is_related_port(counter->all, counter->settings, tcp->translated.port)) {
+    counter->total->has_broker_tls |= is_related || kafka_is_conventional_port(counter->port);
+    if (is_related) {
         add(counter, KAFKA_OMITTED_TLS_NO_KEYS,
             !tcp->has_tls_handshake || has_undecrypted_data(&tcp->flows[0]) || has_undecrypted_data(&tcp->flows[1]));
-        counter->total->has_broker_tls = true;
         counter->total->missing_handshakes += !tcp->has_tls_handshake;
     }
 }

@@ -118,4 +118,10 @@ bool kafka_is_related_port(const struct kafka_tcp_connections *all, const struct
 void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kafka_tcp_connections *all,
                           const struct kafka_coverage_settings *settings, struct kafka_coverage *total);
 
+/* Further listeners and controllers conventionally use 9093 to 9099, 19092, 29093 and so on. */
+static inline bool kafka_is_conventional_port(uint16_t port)
+{
+    return port < 30000 && port % 10000 >= 9092 && port % 10000 <= 9099;
+}
+
 #endif

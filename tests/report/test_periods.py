@@ -91,8 +91,8 @@ def test_text_names_each_period(scratch: Path) -> None:
         connection.request(produce_request(number, bytes(Batch()), 0))
     path = connection.capture.write(scratch / "healthy.pcap")
     text = run_table(path, "findings", ["-M", "3"], "text", check_stderr=False).text
-    assert re.findall(r"(?m)^  writes +([^;\n]*)", text) == [
-        "unknown",
+    assert re.findall(r"(?m)^  (?:writes +|requests +(?=unknown))([^;\n]*)", text) == [
+        "unknown, as are writes, reads and groups",
         "3 records sent with acks=0",
         "1 record sent with acks=0",
     ]

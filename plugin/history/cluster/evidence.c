@@ -252,12 +252,6 @@ void kafka_track_broker(const struct kafka_decoded *message)
     kafka_peer_update(model, peer, message->info.at.frame);
 }
 
-/* Further listeners and controllers conventionally use 9093 to 9099, 19092, 29093 and so on. */
-static bool is_conventional_port(uint16_t port)
-{
-    return port < 30000 && port % 10000 >= 9092 && port % 10000 <= 9099;
-}
-
 bool kafka_is_presumed_broker(const struct kafka_history *history, const struct kafka_tcp_flow *flow)
 {
     const struct kafka_tcp *tcp = flow->tcp;
@@ -269,7 +263,7 @@ bool kafka_is_presumed_broker(const struct kafka_history *history, const struct 
     return (tcp->client != NULL && (tcp->messages > 0 || tcp->has_request)) ||
            kafka_brokers_is_known(history->model->brokers, &flow->sender) ||
            kafka_is_related_port(history->tcp, &settings, flow->sender.port) ||
-           (is_conventional_port(flow->sender.port) &&
+           (kafka_is_conventional_port(flow->sender.port) &&
             (tcp->talker == NULL || tcp->has_tls_handshake || tcp->has_tls_data));
 }
 

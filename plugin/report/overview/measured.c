@@ -872,7 +872,10 @@ static void describe_path(const struct context *context, wmem_strbuf_t *line)
     }
 }
 
-/* Returns what keeps messages from being measured, or NULL. Beside other messages, TLS is left to its own line. */
+/*
+ * Returns what keeps messages from being measured, or NULL. It names encrypted connections only if no request was read.
+ * Otherwise the line "encrypted" is enough.
+ */
 static const char *describe_gap(const struct context *context)
 {
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
@@ -1023,8 +1026,9 @@ const struct kafka_measured *kafka_measure(const struct kafka_finding_report *re
     if (gap != NULL) {
         append_gap(&context, result->sections, gap);
     }
+    bool has_nothing = is_empty(&context);
     KAFKA_FOR_EACH (struct kafka_measured_line, line, result->sections) {
-        if (is_empty(&context)) {
+        if (has_nothing) {
             line->text = NULL;
         }
         if (line->text != NULL) {

@@ -9,6 +9,7 @@ import pytest
 
 from tests.common import tables
 from tests.common.cases import case
+from tests.common.manifest import capture
 from tests.common.messages import FETCH, compact, int16, int32, int64
 from tests.common.tables import run_table, table
 from tests.common.traffic import Client, Topic, Traffic, structs
@@ -133,7 +134,11 @@ def test_tls_on_an_unusual_port_names_the_option() -> None:
     (warning,) = table(path, "warnings", check_stderr=False)
     assert (warning["kind"], warning["option"]) == ("only-tls", "-o kafka.tcp.ports:443")
     assert "to 10.40.2.80:443" in tables.measured(path, warning["option"].split())["encrypted"]
-    assert "keylog" in table(case("tls-without-keys"), "warnings", check_stderr=False)[0]["option"]
+
+
+def test_tls_on_a_measured_port_needs_only_keys() -> None:
+    for path in case("tls-without-keys"), capture("go-franz-4.4-tls13").path:
+        assert "keylog" in table(path, "warnings", check_stderr=False)[0]["option"]
 
 
 @pytest.mark.parametrize(
