@@ -9,10 +9,10 @@
  * version is reported as unsupported-version, and missing SASL as authentication-failing.
  *
  * A close between requests does no harm, unless the client overlooks it and sends its next request there. An idle
- * timeout then shows in two closes after the same time of silence. That is a warning if the client gave up a write
- * (closed_writes.h). Otherwise it is a note, as is such a write after a single close that followed a long silence.
+ * timeout shows in two such closes after equal silences. It is a warning if the client gave up a write (idle_closes.h),
+ * and otherwise a note. A single close is a note if it followed a long silence and a write was given up.
  */
-#include "findings/network/closed_writes.h"
+#include "findings/network/idle_closes.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"
 
@@ -86,6 +86,7 @@ struct series {
     int64_t max_age;
     struct kafka_evidence closes; /* of the connections counted in `aged` */
     int64_t max_working_age;      /* maximum age of a connection at its last response */
+    /* These apply only to AFTER_CLOSE: */
     bool has_abandoned_write;
     struct drop latest;
     int64_t max_idle;
@@ -102,7 +103,7 @@ struct route {
 
 struct state {
     struct kafka_lru *listeners;
-    struct kafka_lru *closed_writes;
+    struct kafka_idle_closes idle_closes;
 };
 
 static void *create(struct kafka_history *history)
@@ -110,7 +111,7 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new(history->scope, struct state);
 
     state->listeners = kafka_lru_new(history, sizeof(struct listener), 4096);
-    state->closed_writes = kafka_closed_writes_new(history);
+    kafka_idle_closes_init(&state->idle_closes, history);
     return state;
 }
 
@@ -141,9 +142,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
     const struct state *state = context;
     bool is_early = message->exchange->number <= MAX_FIRST_REQUEST;
 
-    if (message->info.is_request && message->info.api_key == KAFKA_API_PRODUCE) {
-        kafka_closed_writes_track(state->closed_writes, message);
-    }
+    kafka_idle_closes_track(&state->idle_closes, message);
     if (message->info.is_request || (!is_early && message->exchange->request_size < KAFKA_MIN_SIZE_LIMIT)) {
         return;
     }
@@ -293,12 +292,13 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (!is_closed || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame) {
         return drop;
     }
-    if (!is_reset(link) && is_used_after_close(link) && idle_before_close(link) >= PROMPT) {
+    bool was_pending = drop.request != NULL && drop.request->request_frame < link->closed.effective_frame;
+    if (!is_reset(link) && !was_pending && is_used_after_close(link) && idle_before_close(link) >= PROMPT) {
         drop.idle = idle_before_close(link);
         drop.cause = AFTER_CLOSE;
         return drop;
     }
-    if (drop.request != NULL && drop.request->request_frame >= link->closed.effective_frame) {
+    if (!was_pending) {
         drop.request = NULL;
     }
     bool is_prompt = kafka_time_between(&link->tcp->last_data, &link->closed.time) <= PROMPT;
@@ -348,16 +348,21 @@ static void add_age(struct series *series, const struct kafka_link *link)
     kafka_evidence_add(&series->closes, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
 }
 
-/* Looks for an idle timeout. A restart also closes idle connections, but all at once. */
-static void add_idle_time(struct series *series, const struct drop *drop)
+/* Looks for an idle timeout. A restart also closes idle connections, but all at once and after any silence. */
+static void add_idle_close(struct series *series, const struct kafka_idle_closes *closes, const struct kafka_link *link,
+                           const struct drop *drop)
 {
     const struct drop *previous = &series->latest;
+    int64_t tolerance = drop->idle / IDLE_TOLERANCE;
     int64_t distance = kafka_time_between(&previous->at.time, &drop->at.time);
-    bool is_same_time = ABS(drop->idle - previous->idle) <= drop->idle / IDLE_TOLERANCE;
+    bool is_repeated = previous->at.frame != 0 && ABS(drop->idle - previous->idle) <= tolerance;
+    bool is_one_event = ABS(distance) <= MAX(PROMPT, tolerance);
+    bool is_disproved = kafka_survived_silence(closes, link) > drop->idle + tolerance;
 
-    if (previous->at.frame != 0 && is_same_time && ABS(distance) > MAX(PROMPT, drop->idle / IDLE_TOLERANCE)) {
+    if (is_repeated && !is_one_event && !is_disproved) {
         series->idle_timeout = drop->idle;
     }
+    series->has_abandoned_write |= kafka_has_abandoned_write(closes, link);
     series->max_idle = MAX(series->max_idle, drop->idle);
     series->latest = *drop;
 }
@@ -382,7 +387,6 @@ static void add_drop(struct series *series, struct route *route, const struct ka
     }
     series->resets += is_reset(link);
     add_age(series, link);
-    add_idle_time(series, drop);
     if (route->first.frame == 0) {
         route->first = route->round = drop->at;
     } else if (link->client->syn.frame > route->round.frame) {
@@ -623,7 +627,9 @@ static void report_findings(const void *context, struct kafka_finding_report *re
             key.category = drop.cause;
             struct series *series = kafka_lru_get(all, &key);
             add_drop(series, route, link, &drop);
-            series->has_abandoned_write |= kafka_has_abandoned_write(state->closed_writes, link);
+            if (drop.cause == AFTER_CLOSE) {
+                add_idle_close(series, &state->idle_closes, link, &drop);
+            }
         }
     }
     for (const struct series *each = NULL; (each = kafka_lru_next(all, each)) != NULL;) {

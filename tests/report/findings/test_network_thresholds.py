@@ -302,9 +302,16 @@ def test_undelivered_requests(t: Traffic, idle=10000, duration=3000):
     found(silences=(10000,)).having("The broker or a proxy restarted", severity="note"),
     absent(silences=(9999,)),
     absent(silences=(10000,), retry=100),
+    absent(silences=(10000,), retry=100, retries_at=2),
+    absent(retry=100, survives=16000),
+    found(retry=30000).having(severity="warning"),  # the capture is empty meanwhile
 )
-def test_a_write_after_an_idle_close(t: Traffic, silences=(15000, 15000), retry=3000, notices=False):
+def test_a_write_after_an_idle_close(
+    t: Traffic, silences=(15000, 15000), retry=3000, notices=False, retries_at=1, survives=0
+):
     client = Client(t)
+    client.heartbeat()
+    t.wait(survives)
     client.produce(t.batch())
     for offset, silence in enumerate(silences, 1):
         t.wait(silence)
@@ -315,8 +322,21 @@ def test_a_write_after_an_idle_close(t: Traffic, silences=(15000, 15000), retry=
             client.produce(t.batch(key=b"failed %d" % offset), None)
             client.tcp.flags(SERVER, RST)
         t.wait(retry)
-        client = Client(t)
+        client = Client(t, broker=retries_at)
         client.produce(t.batch(key=b"next %d" % offset), offset)
+
+
+@expect(
+    "connection-dropped",
+    found().having("closed while in use", severity="error").beside("broker-frozen", "request-stalled"),
+)
+def test_a_pending_request_is_no_silence(t: Traffic):
+    for _ in range(3):
+        client = Client(t)
+        client.heartbeat()
+        client.produce(t.batch(), None, delay=5000)
+        client.tcp.flags(SERVER, FIN | ACK)
+        client.produce(t.batch(), None)
 
 
 @expect(
