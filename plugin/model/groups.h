@@ -78,16 +78,16 @@ struct kafka_group {
     uint32_t unseen_frame;         /* of the latest assignment that may have come from a member outside the capture */
     wmem_array_t *roster; /* classic: the interned IDs of all members, as last sent to the group leader; or NULL */
     int32_t roster_generation;
-    bool has_offsets; /* a commit or a lookup has shown a committed offset */
+    bool has_unseen_members; /* classic: in the stable generation */
+    bool has_offsets;        /* a commit or a lookup has shown a committed offset */
     /* Private to history/group/rebalances.c: */
     const struct kafka_member_event *first_request; /* the earliest join or leave since it was stable, or NULL */
     uint32_t notified_frame; /* when a member first learned of the rebalance from the coordinator, or 0 */
     uint32_t advanced_frame; /* when a member last received a new generation */
     int64_t counted_epoch;
     uint32_t reconciled;
-    bool has_unseen_members; /* classic: in the stable generation */
-    uint64_t assigned;       /* sum of the active members' counted_size */
-    uint64_t peak_assigned;  /* its maximum since the group was stable */
+    uint64_t assigned;      /* sum of the active members' counted_size */
+    uint64_t peak_assigned; /* its maximum since the group was stable */
 };
 
 struct kafka_member {
@@ -122,6 +122,12 @@ struct kafka_member {
     struct kafka_frame_time last_activity;
     const struct kafka_session_timeout *session_timeout; /* since the last accepted request, or NULL */
 };
+
+/* Returns the active member that the coordinator answered last, or NULL. */
+static inline const struct kafka_member *kafka_group_newest_member(const struct kafka_group *group)
+{
+    return group->active.tail != NULL ? group->active.tail->data : NULL;
+}
 
 /* Returns "classic", "consumer", "share" or "streams", or NULL if the type is unknown. */
 const char *kafka_group_type_name(enum kafka_group_type type);

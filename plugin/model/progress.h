@@ -47,8 +47,8 @@ struct kafka_position {
 struct kafka_group_position {
     const struct kafka_group *group;
     struct kafka_position fetched;
-    /* Its latest fetch or commit; frame 0 and NULL if there is none: */
-    struct kafka_frame_time used;
+    struct kafka_frame_time used; /* its latest fetch or commit */
+    /* Of its latest fetch or member's commit, or NULL: */
     const struct kafka_connection *connection;
     const struct kafka_client *client;
     const struct kafka_group_position *earlier; /* the group that came to the partition before it, or NULL */

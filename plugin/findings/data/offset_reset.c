@@ -7,6 +7,7 @@
  */
 #include "findings/detector.h"
 #include "history/fetch/predecessor.h"
+#include "history/fetch/skips.h"
 #include "wire/schema/errors.h"
 
 enum title {
@@ -56,21 +57,20 @@ static enum title choose_title(const struct kafka_jump *jump)
     if (jump->skipped > 0) {
         return SKIPPED;
     }
-    if (jump->to > jump->from) {
-        return jump->predecessor != NULL ? AFTER_PREDECESSOR : AFTER_COMMIT;
+    if (jump->cause == KAFKA_JUMP_HANDOVER) {
+        return jump->to > jump->from ? AFTER_PREDECESSOR : BEFORE_PREDECESSOR;
     }
-    if (jump->predecessor != NULL && !kafka_is_renamed(jump->predecessor, jump)) {
-        return BEFORE_PREDECESSOR;
-    }
-    return WENT_BACK;
+    return jump->to > jump->from ? AFTER_COMMIT : WENT_BACK;
 }
 
 static void add_jump(struct kafka_lru *resets, const struct kafka_jump *jump)
 {
     enum title title = choose_title(jump);
-    struct reset *reset = kafka_lru_get(
-        resets, &(struct kafka_key){.partition = jump->partition, .client = jump->client, .category = title});
+    struct kafka_key key = {.partition = jump->partition, .client = jump->client, .category = title};
 
+    /* The client of a handover may stand for several applications. */
+    key.group = jump->cause == KAFKA_JUMP_HANDOVER ? jump->group : NULL;
+    struct reset *reset = kafka_lru_get(resets, &key);
     if (reset->times++ == 0) {
         reset->title = title;
         reset->first = *jump;
@@ -174,7 +174,7 @@ static struct kafka_finding *report_reset(struct kafka_finding_report *report, c
     return finding;
 }
 
-/* Reports a new group that only the timing links to the old one. */
+/* Reports a new group that may be another application, or whose predecessor may have read further. */
 static struct kafka_finding *report_handover(struct kafka_finding_report *report, const struct reset *reset)
 {
     const struct kafka_jump *jump = &reset->first;
@@ -182,19 +182,21 @@ static struct kafka_finding *report_handover(struct kafka_finding_report *report
     const struct kafka_frame_time stopped = kafka_group_last_seen(jump->predecessor);
     int64_t gap = kafka_time_between(&stopped.time, &jump->at.time);
     const char *old = jump->predecessor->group->id;
-    bool is_before = reset->title == BEFORE_PREDECESSOR;
+    const char *direction = reset->title == BEFORE_PREDECESSOR ? "before" : "after";
+    bool is_earliest = jump->to == jump->log_start;
     struct kafka_evidence evidence = reset->evidence;
 
     kafka_evidence_add(&evidence, &stopped);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_OFFSET_RESET, &key, &evidence, "New group %s started %s %s group %s in %s", key.group->id,
-        kafka_describe_count(report, reset->total, "offset"), is_before ? "behind" : "ahead of", old,
-        kafka_describe_partition(report, key.partition));
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_OFFSET_RESET, &key, &evidence,
+                          "New group %s started %s %s the position of group %s in %s", key.group->id,
+                          kafka_describe_count(report, reset->total, "offset"), direction, old,
+                          kafka_describe_partition(report, key.partition));
     kafka_finding_observe(report, finding, "%s found no committed offset, and started at %s %" PRId64,
-                          kafka_describe_client(report, key.client), is_before ? "the earliest offset," : "offset",
+                          kafka_describe_client(report, key.client), is_earliest ? "the earliest offset," : "offset",
                           jump->to);
-    kafka_finding_observe(report, finding, "Group %s stopped at offset %" PRId64 ", %s %s", old, jump->from,
-                          kafka_describe_duration(report, ABS(gap)), gap >= 0 ? "earlier" : "later");
+    kafka_finding_observe(report, finding, "The last visible member of %s stopped at offset %" PRId64 ", %s %s", old,
+                          jump->from, kafka_describe_duration(report, ABS(gap)), gap >= 0 ? "earlier" : "later");
     finding->advice = KAFKA_ADVICE_OFFSET_RESET_HANDOVER;
     finding->severity = KAFKA_FINDING_NOTE;
     return finding;
@@ -212,7 +214,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         }
     }
     for (const struct reset *reset = NULL; (reset = kafka_lru_next(resets, reset)) != NULL;) {
-        bool is_handover = reset->title == BEFORE_PREDECESSOR || reset->title == AFTER_PREDECESSOR;
+        bool is_handover = reset->first.cause == KAFKA_JUMP_HANDOVER;
         struct kafka_finding *finding = is_handover ? report_handover(report, reset) : report_reset(report, reset);
         finding->offset = reset->first.from;
         finding->count = reset->total;

@@ -3,15 +3,18 @@
 #ifndef KAFKA_HISTORY_FETCH_PREDECESSOR_H
 #define KAFKA_HISTORY_FETCH_PREDECESSOR_H
 
-#include "history/fetch/skips.h"
+#include "history/fetch/jump.h"
 
-/* Returns the group that the first fetch of a new group (KAFKA_JUMP_FIRST_START) took over from, or NULL. */
-const struct kafka_group_position *kafka_find_predecessor(const struct kafka_jump *start);
+/*
+ * These take the first fetch of a new group (KAFKA_JUMP_FIRST_START), and return the old group or NULL.
+ *
+ * kafka_find_renamed() finds the group that the same application had used before. kafka_find_replaced() finds the last
+ * other reader, if it stopped at about that time. It may belong to another application.
+ */
+const struct kafka_group_position *kafka_find_renamed(const struct kafka_jump *start);
+const struct kafka_group_position *kafka_find_replaced(const struct kafka_jump *start);
 
 /* Returns when a group last fetched or committed the partition, sent a heartbeat, joined or left. */
 struct kafka_frame_time kafka_group_last_seen(const struct kafka_group_position *position);
-
-/* Returns whether the group's own client came back under another group ID. Otherwise that link is a guess. */
-bool kafka_is_renamed(const struct kafka_group_position *position, const struct kafka_jump *start);
 
 #endif

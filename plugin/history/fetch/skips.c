@@ -6,7 +6,7 @@
  *   fetched one if higher.
  * - The capture has all of the group's fetches since its last position (is_followed()). The highest offset that was
  *   fetched or committed is expected.
- * - The client came back under a new group ID (predecessor.h). The old group's highest offset is expected.
+ * - The application came back under a new group ID (predecessor.h). The old group's highest offset is expected.
  *
  * None applies across a capture drop, an incomplete response or a leader change. Any other forward jump is marked as
  * unexplained, unless it is the first fetch and has no start offset to compare with.
@@ -70,7 +70,14 @@ static void mark_used(struct kafka_group_position *position, const struct kafka_
 
 void kafka_skips_track_commit(const struct kafka_decoded *response, const struct kafka_partition *partition)
 {
-    mark_used(kafka_group_position(response->history->model, response->sender->group, partition), response);
+    struct kafka_group_position *position =
+        kafka_group_position(response->history->model, response->sender->group, partition);
+
+    position->used = response->info.at;
+    /* Any other sender may be a tool. */
+    if (response->sender->member != NULL) {
+        mark_used(position, response);
+    }
 }
 
 /* Returns whether the capture has every fetch of a group since its position `last`. */
@@ -78,8 +85,11 @@ static bool is_followed(const struct kafka_decoded *response, const struct kafka
 {
     const struct kafka_group *group = last->group;
 
-    if (group == NULL || last->offset < 0 || group->coordinated.frame == 0 || group->active.tail == NULL ||
-        !is_recent(&((const struct kafka_member *)group->active.tail->data)->answered, response->exchange)) {
+    if (group == NULL || last->offset < 0 || group->coordinated.frame == 0) {
+        return false;
+    }
+    const struct kafka_member *member = kafka_group_newest_member(group);
+    if (member == NULL || !is_recent(&member->answered, response->exchange)) {
         return false;
     }
     if (last->connection != response->connection) {
@@ -237,7 +247,7 @@ static void explain(const struct context *context, struct kafka_jump *jump)
     } else if (find_start_frame(context) <= context->unseen_frame) {
         jump->cause = KAFKA_JUMP_NONE; /* This may not be the consumer's first fetch. */
     } else if (is_new_group) {
-        jump->cause = jump->earlier != NULL ? KAFKA_JUMP_FIRST_START : KAFKA_JUMP_NONE;
+        jump->cause = jump->position->earlier != NULL ? KAFKA_JUMP_FIRST_START : KAFKA_JUMP_NONE;
     } else {
         compare_with_commit(context, jump);
     }
@@ -309,7 +319,8 @@ static const struct kafka_jump *track_jump(const struct kafka_decoded *response,
         .client = response->sender->client,
         .partition = item->partition,
         .group = own->group,
-        .earlier = shared != NULL ? shared->earlier : NULL,
+        .position = shared,
+        .unseen_frame = context.unseen_frame,
     };
     explain(&context, &jump);
     *start = (struct kafka_start){.ungrouped = start->ungrouped};
@@ -378,26 +389,36 @@ static void resolve_unnamed(const struct kafka_model *model, struct kafka_jump *
     }
 }
 
+/* Returns whether the capture shows where a group stopped, before the first fetch of its successor. */
+static bool is_followed_to_end(const struct kafka_group_position *old, const struct kafka_jump *jump)
+{
+    const struct kafka_tcp *tcp = old->connection->tcp;
+    uint32_t last_frame = old->fetched.at.frame != 0 ? old->fetched.at.frame : old->used.frame;
+    uint32_t unseen_frame = MAX(jump->unseen_frame, kafka_drops_frame(&old->group->unreadable));
+
+    /* Unless its connection was seen to end, it may have continued during a pause of the capture. */
+    if (tcp != NULL && !kafka_tcp_close_info(old->connection).by_client) {
+        unseen_frame = MAX(unseen_frame, kafka_tcp_resumed_frame(tcp->all));
+    }
+    return unseen_frame <= last_frame && old->fetched.offset >= 0 && !old->group->has_unseen_members;
+}
+
 /* Compares the first fetch of a new group with the position of the group that it replaced. */
 static void resolve_first_start(const struct kafka_model *model, struct kafka_jump *jump)
 {
-    const struct kafka_group_position *old = kafka_find_predecessor(jump);
+    const struct kafka_group_position *renamed = kafka_find_renamed(jump);
+    const struct kafka_group_position *old = renamed != NULL ? renamed : kafka_find_replaced(jump);
 
     if (old == NULL) {
         return;
     }
     int64_t committed = kafka_group_progress(model, old->group, jump->partition).committed.offset;
-    int64_t reached = MAX(committed, old->fetched.highest);
-    bool is_earliest = jump->to <= MAX(jump->log_start, 0);
-    /* A start at the latest offset may overlap with the old group's last fetches, which is harmless. */
-    if (jump->to <= reached && !is_earliest) {
-        return;
-    }
-    jump->cause = KAFKA_JUMP_NEW_GROUP;
     jump->predecessor = old;
-    jump->from = reached;
-    if (kafka_is_renamed(old, jump) && kafka_drops_frame(&old->group->unreadable) <= old->used.frame) {
-        set_skipped(jump, KAFKA_JUMP_NEW_GROUP, reached);
+    jump->from = MAX(committed, old->fetched.highest);
+    if (renamed != NULL && is_followed_to_end(old, jump)) {
+        set_skipped(jump, KAFKA_JUMP_NEW_GROUP, jump->from);
+    } else {
+        jump->cause = KAFKA_JUMP_HANDOVER;
     }
 }
 

@@ -22,8 +22,8 @@ void kafka_offsets_apply(const struct kafka_decoded *message, wmem_array_t *offs
         kafka_progress_ensure(model, offset->group, offset->partition)->committed =
             (struct kafka_mark){offset->offset, message->info.at};
         kafka_group_intern(model, offset->group->name)->has_offsets = true;
-        struct kafka_member *member = offset->group == message->sender->group ? message->sender->member : NULL;
-        if (is_commit && member != NULL) {
+        bool is_own = offset->group == message->sender->group;
+        if (is_commit && is_own) {
             kafka_skips_track_commit(message, offset->partition);
         }
         kafka_decoded_publish(message,
@@ -31,7 +31,7 @@ void kafka_offsets_apply(const struct kafka_decoded *message, wmem_array_t *offs
                                   .kind = is_commit ? KAFKA_EVENT_OFFSET_COMMITTED : KAFKA_EVENT_OFFSET_FETCHED,
                                   .partition = offset->partition,
                                   .group = offset->group,
-                                  .member = member,
+                                  .member = is_own ? message->sender->member : NULL,
                                   .offset = {offset->offset, offset->previous},
                               });
     }

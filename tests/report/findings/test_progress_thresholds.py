@@ -143,14 +143,14 @@ def test_a_lost_commit(t: Traffic, group="new", resumes_at=9, old_continues=Fals
 
 @expect(
     "offset-reset",
-    found().having("New group new started 30 offsets behind group group", severity="note", count=30, group="new"),
-    found(starts_at=40).having("started 10 offsets ahead of group group", severity="note"),
-    absent(starts_at=25),
+    found().having("New group new started 30 offsets before the position of group group", severity="note", group="new"),
+    found(starts_at=40).having("started 10 offsets after the position", severity="note", count=10),
     absent(starts_at=30),
     found(gap=120000).having("120.0 s earlier"),
     absent(gap=120001),
-    found(gap=-20000).having("20.0 s later"),
-    absent(gap=-20001),
+    found(gap=-120000).having("120.0 s later").beside("consumer-stalled"),
+    absent(gap=-120001).beside("consumer-stalled"),
+    absent(gap=-1000, survival=4999),
     found(end="crash"),
     absent(end=None),
     absent(old_commits=False),
@@ -158,7 +158,14 @@ def test_a_lost_commit(t: Traffic, group="new", resumes_at=9, old_continues=Fals
     absent(new_leaves=True),
 )
 def test_a_new_group_replaces_the_last_reader(
-    t: Traffic, starts_at=0, gap=5000, end="leave", old_commits=True, has_other_reader=False, new_leaves=False
+    t: Traffic,
+    starts_at=0,
+    gap=5000,
+    survival=5000,
+    end="leave",
+    old_commits=True,
+    has_other_reader=False,
+    new_leaves=False,
 ):
     def start(client: Client, offset: int) -> Client:
         join(client, 1)
@@ -186,6 +193,8 @@ def test_a_new_group_replaces_the_last_reader(
     if gap < 0:
         t.wait(-gap)
         stop(old)
+    t.wait(survival)
+    new.heartbeat()
     if new_leaves:
         new.leave()
 

@@ -123,6 +123,60 @@ def test_offsets_count_once_if_each_restart_skips_them(t: Traffic) -> None:
     assert outcome(t) == (90 + 20, 90 + 20)
 
 
+def start_group(t: Traffic, group: str, offset: int, *others: str, name: str = "app", **options) -> Client:
+    """Starts the first member of a group without a commit, and reads 30 records."""
+    client = Client(t, name, group=group, **options)
+    join(client, 1, roster=[client.member, *others])
+    client.resume(-1)
+    client.fetch(offset, t.batch(30, offset), offset + 30)
+    return client
+
+
+def skips(t: Traffic) -> tuple[int | None, int]:
+    """Like outcome(), for the findings that say "skipped"."""
+    found = rows(t, "findings,merge=no")
+    return outcome(t)[0], sum(row["count"] for row in found if " skipped " in row["title"])
+
+
+@pytest.mark.parametrize(
+    ("name", "address", "count"), [("app", "10.0.0.1", 20), ("app", "10.0.0.2", 20), ("rdkafka", "10.0.0.1", 0)]
+)
+def test_new_group_id(t: Traffic, name: str, address: str, count: int) -> None:
+    old = start_group(t, "old", 50, name=name)
+    old.commit(80)
+    stop(old)
+    start_group(t, "new", 100, name=name, address=address)
+    assert skips(t) == (count, count)
+    assert [row["severity"] for row in rows(t, "findings")] == ["warning" if count else "note"]
+
+
+def test_chain_of_new_group_ids(t: Traffic) -> None:
+    """Only the first group lives long enough to commit."""
+    for number, offset in enumerate([50, 100, 150, 200]):
+        client = start_group(t, f"group-{number}", offset)
+        if number == 0:
+            client.commit(80)
+        client.tcp.close()
+        t.wait(1000)
+    assert skips(t) == (60, 60)
+
+
+@pytest.mark.parametrize("doubt", ["still-running", "other-member", "leader-change", "gap"])
+def test_old_group_may_have_read_further(t: Traffic, doubt: str) -> None:
+    Client(t).metadata([1, 2], [[1, 2]])
+    old = start_group(t, "old", 50, *["far"] * (doubt == "other-member"))
+    old.commit(80)
+    seen = len(t.frames)
+    if doubt == "leader-change":
+        old.metadata([1, 2], [[2, 1]])
+    if doubt != "still-running":
+        stop(old)
+    if doubt == "gap":
+        del t.frames[seen:]
+    start_group(t, "new", 100)
+    assert skips(t) == (0, 0)
+
+
 def test_skip_after_the_log_became_shorter(t: Traffic) -> None:
     client = start(t, 1, 150)
     client.fetch(180, error=OUT_OF_RANGE)
