@@ -454,7 +454,7 @@ def test_a_consumer_without_commits_has_a_fetch_lag(report, scratch) -> None:
 @pytest.mark.parametrize(
     ("name", "style", "headline", "reason"),
     [
-        ("drills/healthy-proxy-closes-idle-java", "healthy", "No findings", ""),
+        ("drills/healthy-proxy-closes-idle-librdkafka", "healthy", "No findings", ""),
         ("drills/healthy-long-polls", "note", "Findings: 1 note", ""),
         ("drills/healthy-capture-gaps", "unknown", "No findings in what could be read", "segments are missing"),
         ("drills/healthy-tls-long-polls", "unknown", "No Kafka messages could be read", "not decrypted"),

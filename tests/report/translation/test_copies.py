@@ -34,6 +34,7 @@ INCIDENTS = sorted(
     for folder in ("incidents", "staged", "drills")
     for path in (CASES / folder).glob("*.pcap*")
     if not path.name.startswith("advertised-localhost.")  # already has both legs
+    and not path.name.startswith("new-group-on-new-pod.")  # add_broker_leg() needs IPv4
 )
 QUICK_INCIDENTS = {
     "incidents/broker-killed",
