@@ -29,12 +29,16 @@ RECORDED = {
     "dnat-masquerade-dropped": 45,
 }
 TRANSLATIONS = [{"client": True}, {"client": False, "broker": True}, {"client": True, "broker": True}]
+UNSUITABLE = {
+    "advertised-localhost",  # It already has both legs.
+    "new-group-on-new-pod",  # add_broker_leg() needs IPv4.
+    "one-balancer-for-two-clusters",  # The filters in its warnings also list the addresses of the copies.
+}
 INCIDENTS = sorted(
     f"{folder}/{path.name.split('.')[0]}"
     for folder in ("incidents", "staged", "drills")
     for path in (CASES / folder).glob("*.pcap*")
-    if not path.name.startswith("advertised-localhost.")  # already has both legs
-    and not path.name.startswith("new-group-on-new-pod.")  # add_broker_leg() needs IPv4
+    if path.name.split(".")[0] not in UNSUITABLE
 )
 QUICK_INCIDENTS = {
     "incidents/broker-killed",
