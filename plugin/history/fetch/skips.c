@@ -297,6 +297,11 @@ static const struct kafka_jump *track_jump(const struct kafka_decoded *response,
         track_rejection(response, start, offset);
         return NULL;
     }
+    /* A rejection leaves its connection without an offset. So this is another consumer with the same client ID. */
+    bool was_reading = own->at.frame != 0 && own->offset >= 0;
+    if (start->is_rejected && was_reading) {
+        return NULL;
+    }
     const struct kafka_group_position *shared =
         own->group != NULL ? kafka_group_position(model, own->group, item->partition) : NULL;
     struct context context = {

@@ -123,6 +123,34 @@ def test_offsets_count_once_if_each_restart_skips_them(t: Traffic) -> None:
     assert outcome(t) == (90 + 20, 90 + 20)
 
 
+def test_reset_without_an_error_counts_once(t: Traffic) -> None:
+    for _ in range(2):
+        client = Client(t)
+        client.resume(19)
+        client.fetch(50, log_start=20)
+        assert outcome(t) == (31, 31)
+
+
+def test_seeks_are_no_resets(t: Traffic) -> None:
+    client = Client(t)
+    client.resume(20)
+    client.fetch(50, log_start=20)
+    client.fetch(0, error=OUT_OF_RANGE, log_start=20)
+    client.fetch(20, log_start=20)
+    assert rows(t, "findings") == []
+
+
+@pytest.mark.parametrize("continues_at", [40, 45])
+def test_rewind_with_a_shared_client_id(t: Traffic, continues_at: int) -> None:
+    healthy = Client(t)
+    healthy.fetch(40, log_start=20)
+    Client(t).fetch(60, error=OUT_OF_RANGE, log_start=20)
+    healthy.fetch(continues_at, log_start=20)
+    assert rows(t, "findings") == []
+    Client(t).fetch(20, log_start=20)
+    assert [row["count"] for row in rows(t, "findings")] == [40]
+
+
 def start_group(t: Traffic, group: str, offset: int, *others: str, name: str = "app", **options) -> Client:
     """Starts the first member of a group without a commit, and reads 30 records."""
     client = Client(t, name, group=group, **options)
