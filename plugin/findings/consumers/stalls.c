@@ -129,10 +129,10 @@ static struct kafka_frame_time find_unread(const struct context *context)
 
 static bool has_stopped(const struct context *context)
 {
-    const GList *newest = context->group != NULL ? context->group->active.tail : NULL;
+    const struct kafka_member *newest = context->group != NULL ? kafka_group_newest_member(context->group) : NULL;
 
     if (newest != NULL) {
-        return age(context, &((const struct kafka_member *)newest->data)->answered) >= MIN_STALL;
+        return age(context, &newest->answered) >= MIN_STALL;
     }
     return (context->group != NULL && context->group->type != KAFKA_GROUP_UNKNOWN) ||
            (kafka_tcp_close_info(context->reader->connection).frame != 0 &&
