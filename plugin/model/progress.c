@@ -120,6 +120,14 @@ struct kafka_group_position *kafka_group_position(struct kafka_model *model, con
     return position;
 }
 
+bool kafka_has_other_group(const struct kafka_model *model, const struct kafka_group *group,
+                           const struct kafka_partition *partition)
+{
+    const struct group_list *list = find_position(model, NULL, partition);
+
+    return list != NULL && (list->newest->group != group || list->newest->earlier != NULL);
+}
+
 struct kafka_start *kafka_start_ensure(struct kafka_model *model, const struct kafka_client *client,
                                        const struct kafka_partition *partition)
 {

@@ -77,6 +77,10 @@ const struct kafka_group *kafka_fetching_group(const struct kafka_model *model,
                                                const struct kafka_connection *connection,
                                                const struct kafka_partition *partition);
 
+/* Returns whether any other group has fetched or committed the partition. */
+bool kafka_has_other_group(const struct kafka_model *model, const struct kafka_group *group,
+                           const struct kafka_partition *partition);
+
 /* Returns the start that is stored under this form of the partition, or NULL. */
 const struct kafka_start *kafka_start_find(const struct kafka_model *model, const struct kafka_client *client,
                                            const struct kafka_partition *partition);

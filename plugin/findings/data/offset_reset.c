@@ -52,6 +52,24 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     }
 }
 
+/*
+ * The tracker cannot match a lookup by name with a fetch by topic ID until the two are linked. Requests the warning
+ * about late names if a group without a commit follows another, because that may then go unnoticed.
+ */
+static void on_message(void *state G_GNUC_UNUSED, const struct kafka_decoded *message)
+{
+    if (message->info.api_key != KAFKA_API_OFFSET_FETCH || message->info.is_request) {
+        return;
+    }
+    KAFKA_FOR_EACH_ITEM (item, message) {
+        const struct kafka_group *group = item->group != NULL ? item->group : message->sender->group;
+        bool lacks_commit = item->has_offset && item->offset < 0;
+        if (lacks_commit && kafka_has_other_group(message->history->model, group, item->partition)) {
+            kafka_backlogs_note_topic(message->history, item->partition->topic);
+        }
+    }
+}
+
 static enum title choose_title(const struct kafka_jump *jump)
 {
     if (jump->skipped > 0) {
@@ -223,6 +241,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 
 const struct kafka_detector kafka_offset_reset_detector = {
     .create = create,
+    .on_message = on_message,
     .on_set = on_set,
     .report = report_findings,
 };

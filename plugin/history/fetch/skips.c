@@ -80,6 +80,15 @@ void kafka_skips_track_commit(const struct kafka_decoded *response, const struct
     }
 }
 
+/* Returns the frame up to which a connection may have continued during a pause of the capture, or 0 if it has ended. */
+static uint32_t find_pause_frame(const struct kafka_connection *connection)
+{
+    if (connection->tcp == NULL || kafka_tcp_close_info(connection).by_client) {
+        return 0;
+    }
+    return kafka_tcp_resumed_frame(connection->tcp->all);
+}
+
 /* Returns whether the capture has every fetch of a group since its position `last`. */
 static bool is_followed(const struct kafka_decoded *response, const struct kafka_position *last, uint32_t unseen_frame)
 {
@@ -97,10 +106,7 @@ static bool is_followed(const struct kafka_decoded *response, const struct kafka
         if (!is_recent(&group->changed, response->exchange)) {
             return false;
         }
-        /* Unless the previous connection was seen to end, it may have continued during a pause of the capture. */
-        if (!kafka_tcp_close_info(last->connection).by_client) {
-            unseen_frame = MAX(unseen_frame, kafka_tcp_resumed_frame(response->history->tcp));
-        }
+        unseen_frame = MAX(unseen_frame, find_pause_frame(last->connection));
     }
     return MAX(unseen_frame, kafka_drops_frame(&group->unreadable)) <= last->at.frame &&
            MAX(group->coordinated.frame, group->unseen_frame) <= last->at.frame &&
@@ -118,6 +124,18 @@ static uint32_t find_unseen_frame(const struct kafka_decoded *response, const st
                kafka_partition_leadership(item->partition)->leader_frame);
 }
 
+/* Returns whether the group has not fetched, committed or rebalanced since its lookup, as after a slow start. */
+static bool is_lookup_current(const struct context *context, const struct kafka_jump *jump)
+{
+    const struct kafka_start *start = context->start;
+
+    if (start->group == NULL || start->group != jump->group) {
+        return false;
+    }
+    return MAX(start->group->changed.frame, context->last.at.frame) < start->at.frame &&
+           context->progress.committed.offset == start->offset;
+}
+
 /* Returns whether the consumer was to start at an offset that the log does not have. */
 static bool is_outside_log(const struct context *context, const struct kafka_jump *jump)
 {
@@ -131,7 +149,10 @@ static bool is_outside_log(const struct context *context, const struct kafka_jum
         /* A rejection expires with an assignment that may have come from a member outside the capture. */
         return group == NULL || group->unseen_frame < start->at.frame;
     }
-    return context->has_lookup && start->offset < jump->log_start;
+    if (start->offset >= jump->log_start) {
+        return false;
+    }
+    return context->has_lookup || is_lookup_current(context, jump);
 }
 
 /* Sets the cause and the expected offset, and counts the offsets from there as skipped. */
@@ -397,14 +418,10 @@ static void resolve_unnamed(const struct kafka_model *model, struct kafka_jump *
 /* Returns whether the capture shows where a group stopped, before the first fetch of its successor. */
 static bool is_followed_to_end(const struct kafka_group_position *old, const struct kafka_jump *jump)
 {
-    const struct kafka_tcp *tcp = old->connection->tcp;
     uint32_t last_frame = old->fetched.at.frame != 0 ? old->fetched.at.frame : old->used.frame;
     uint32_t unseen_frame = MAX(jump->unseen_frame, kafka_drops_frame(&old->group->unreadable));
 
-    /* Unless its connection was seen to end, it may have continued during a pause of the capture. */
-    if (tcp != NULL && !kafka_tcp_close_info(old->connection).by_client) {
-        unseen_frame = MAX(unseen_frame, kafka_tcp_resumed_frame(tcp->all));
-    }
+    unseen_frame = MAX(unseen_frame, find_pause_frame(old->connection));
     return unseen_frame <= last_frame && old->fetched.offset >= 0 && !old->group->has_unseen_members;
 }
 

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from tests.common.cases import case
-from tests.common.messages import int16, int32
+from tests.common.messages import FETCH, int16, int32
 from tests.common.records import Batch, Record
-from tests.common.tables import pick, table
+from tests.common.tables import pick, table, table_with_warnings
 from tests.common.traffic import Client, Traffic, join
 from tests.common.tshark import scratch_dir
 
@@ -176,6 +176,36 @@ def test_new_group_id(t: Traffic, name: str, address: str, count: int) -> None:
     start_group(t, "new", 100, name=name, address=address)
     assert skips(t) == (count, count)
     assert [row["severity"] for row in rows(t, "findings")] == ["warning" if count else "note"]
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+def test_new_group_id_before_the_name_of_the_topic(t: Traffic, is_late: bool) -> None:
+    if not is_late:
+        Client(t).metadata([1], [[1]], has_id=True)
+    old = start_group(t, "old", 50, by_id={FETCH})
+    old.commit(75)
+    stop(old)
+    start_group(t, "new", 100, by_id={FETCH}).metadata([1], [[1]], has_id=True)
+    found, warnings = table_with_warnings(t.write(scratch_dir() / "traffic.pcap"), "findings")
+    assert [row["count"] for row in found] == ([] if is_late else [20])
+    assert ("arrived too late" in str(warnings)) == is_late
+
+
+@pytest.mark.parametrize(("then", "expected"), [(None, (490, 490)), ("commit", (0, 0)), ("rebalance", (None, 0))])
+def test_slow_start_at_a_deleted_offset(t: Traffic, then: str | None, expected: tuple) -> None:
+    client = Client(t)
+    join(client, 1, roster=[client.member])
+    client.resume(10)
+    for _ in range(4):
+        t.wait(3000)
+        client.heartbeat()
+    if then == "commit":
+        client.commit(500)
+    if then == "rebalance":
+        join(client, 2, roster=[client.member, "far"])
+        t.wait(11000)
+    client.fetch(500, t.batch(30, 500), 530, log_start=500)
+    assert outcome(t) == expected
 
 
 def test_chain_of_new_group_ids(t: Traffic) -> None:
