@@ -2,6 +2,7 @@
 #include "history/close.h"
 
 #include "net/connections.h"
+#include "net/track/drops.h"
 
 /* A later close may be that of an idle connection. */
 #define MAX_REJECTION_DELAY (2000 * KAFKA_MILLISECOND)
@@ -39,8 +40,8 @@ struct kafka_delivery kafka_unanswered_delivery(const struct kafka_exchange *exc
     }
     return (struct kafka_delivery){
         .idle = kafka_tcp_idle_time(connection->tcp),
-        .is_unacknowledged =
-            client->acknowledged <= client->burst.start && client->last_retransmission.frame > exchange->request_frame,
+        .is_unacknowledged = client->acknowledged <= client->burst.start &&
+                             client->delivery.last_retransmission.frame > exchange->request_frame,
     };
 }
 

@@ -144,7 +144,7 @@ uint32_t kafka_connection_last_responded(const struct kafka_connection *connecti
     }
     const struct kafka_tcp_flow *broker = kafka_tcp_peer(connection->tcp->client);
     bool is_tls = connection->tcp->is_decrypted;
-    int64_t start = MAX(connection->response_floor, is_tls ? 0 : broker->awaited.end);
+    int64_t start = MAX(connection->response_floor, is_tls ? 0 : broker->decoding.awaited.end);
     int64_t since_gap = broker->sent.end - kafka_ranges_next_gap(&broker->captured, start);
     return last + (since_gap >= (is_tls ? MIN_LOST_TLS_RESPONSE : MIN_LOST_RESPONSE));
 }

@@ -38,9 +38,9 @@ static void track_message(struct kafka_coverage *coverage, const struct kafka_fr
     uint16_t port = kafka_tcp_peer(flow->tcp->client)->sender.port;
     flow->tcp->all->broker_ports[port / 8] |= (uint8_t)(1U << port % 8);
     flow->tcp->messages++;
-    flow->copy_messages -= flow->copy_messages > 0;
+    flow->leg.copy_messages -= flow->leg.copy_messages > 0;
     /* The response to an earlier captured request is missing, and it cannot have preceded the capture. */
-    if (is_paired && pdu->exchange->number > 1 && flow->decoded.count == 0) {
+    if (is_paired && pdu->exchange->number > 1 && flow->decoding.decoded.count == 0) {
         flow->sent.start = MIN(flow->sent.start, 0);
     }
 }
@@ -51,10 +51,11 @@ static void track_decrypted(const struct kafka_framed *framed)
     struct kafka_tcp_flow *flow = framed->flow;
     int64_t end = kafka_ranges_next_gap(&flow->captured, flow->segment_end);
 
-    kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, (struct kafka_tcp_span){flow->sent.start, end});
-    flow->awaited_frame = flow->awaited.end > flow->awaited.start ? flow->awaited_frame : flow->last.frame;
-    flow->awaited = framed->pdu == NULL ? framed->span : (struct kafka_tcp_span){0};
-    flow->tls_record = (struct kafka_tcp_span){0};
+    kafka_ranges_add(&flow->decoding.decoded, flow->tcp->all->scope, (struct kafka_tcp_span){flow->sent.start, end});
+    flow->decoding.awaited_frame =
+        flow->decoding.awaited.end > flow->decoding.awaited.start ? flow->decoding.awaited_frame : flow->last.frame;
+    flow->decoding.awaited = framed->pdu == NULL ? framed->span : (struct kafka_tcp_span){0};
+    flow->decoding.tls_record = (struct kafka_tcp_span){0};
     flow->tcp->is_decrypted = true;
 }
 
@@ -63,24 +64,27 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
     struct kafka_tcp_flow *flow = framed->flow;
     bool has_request = is_message && framed->pdu->exchange != NULL;
 
-    if (!flow->is_framed && (has_request || (flow->syn.frame != 0 && flow == flow->tcp->client))) {
-        flow->is_framed = true;
+    if (!flow->decoding.is_framed && (has_request || (flow->syn.frame != 0 && flow == flow->tcp->client))) {
+        flow->decoding.is_framed = true;
         /* The sides of a proxy handshake take turns, so reordered bytes come after it. */
-        int64_t late = flow->has_preamble && flow->late.count > 0 ? flow->late.spans[0].start : 0;
-        flow->head_end = MIN(late > 0 ? MIN(late, flow->head_end) : flow->head_end, framed->span.start);
+        int64_t late = flow->has_preamble && flow->defects.late.count > 0 ? flow->defects.late.spans[0].start : 0;
+        flow->decoding.head_end =
+            MIN(late > 0 ? MIN(late, flow->decoding.head_end) : flow->decoding.head_end, framed->span.start);
     }
     flow->source->is_plaintext |= has_request;
     if (is_message && framed->is_complete) {
-        kafka_ranges_add(&flow->decoded, flow->tcp->all->scope, framed->span);
+        kafka_ranges_add(&flow->decoding.decoded, flow->tcp->all->scope, framed->span);
         /* A message inside the awaited one shows that its length was wrong. */
-        if (framed->span.start > flow->awaited.start) {
-            flow->awaited.end = MIN(flow->awaited.end, framed->span.start);
+        if (framed->span.start > flow->decoding.awaited.start) {
+            flow->decoding.awaited.end = MIN(flow->decoding.awaited.end, framed->span.start);
         }
-    } else if ((is_message || framed->pdu == NULL) && framed->span.end > flow->awaited.start) {
-        bool is_same = flow->awaited.start == framed->span.start && flow->awaited_frame != 0;
-        flow->awaited_frame = is_same ? flow->awaited_frame : framed->is_certain ? flow->last.frame : 0;
-        flow->awaited = framed->span;
-        flow->lacks_reassembly = !framed->can_reassemble;
+    } else if ((is_message || framed->pdu == NULL) && framed->span.end > flow->decoding.awaited.start) {
+        bool is_same = flow->decoding.awaited.start == framed->span.start && flow->decoding.awaited_frame != 0;
+        flow->decoding.awaited_frame = is_same              ? flow->decoding.awaited_frame
+                                       : framed->is_certain ? flow->last.frame
+                                                            : 0;
+        flow->decoding.awaited = framed->span;
+        flow->decoding.lacks_reassembly = !framed->can_reassemble;
     }
 }
 
@@ -90,13 +94,13 @@ static void track_copied_message(const struct kafka_tcp_flow *copy, uint32_t fra
     struct kafka_tcp_flow *original = kafka_tcp_original(copy);
     int64_t end = original->has_origin ? kafka_tcp_offset(original, copy->origin + (uint32_t)copy->segment_end) : 0;
 
-    if (original->sent.end >= original->copy_message_end) {
-        original->copy_messages = 0;
+    if (original->sent.end >= original->leg.copy_message_end) {
+        original->leg.copy_messages = 0;
     }
-    if (end > original->sent.end && (end > original->copy_message_end || frame == original->copy_frame)) {
-        original->copy_messages++;
-        original->copy_message_end = end;
-        original->copy_frame = frame;
+    if (end > original->sent.end && (end > original->leg.copy_message_end || frame == original->leg.copy_frame)) {
+        original->leg.copy_messages++;
+        original->leg.copy_message_end = end;
+        original->leg.copy_frame = frame;
     }
 }
 
@@ -165,15 +169,15 @@ static uint32_t reopen_losses(struct kafka_tcp_flow *flow)
 {
     int64_t start = flow->sent.start;
 
-    for (uint32_t i = 0; i <= flow->decoded.count; i++) {
-        bool is_awaited = flow->awaited.start >= start && flow->awaited.end > flow->sent.end;
-        const struct kafka_tcp_span tail = {is_awaited ? flow->awaited.start : flow->sent.end, flow->sent.end};
-        const struct kafka_tcp_span next = i < flow->decoded.count ? flow->decoded.spans[i] : tail;
+    for (uint32_t i = 0; i <= flow->decoding.decoded.count; i++) {
+        bool is_awaited = flow->decoding.awaited.start >= start && flow->decoding.awaited.end > flow->sent.end;
+        const struct kafka_tcp_span tail = {is_awaited ? flow->decoding.awaited.start : flow->sent.end, flow->sent.end};
+        const struct kafka_tcp_span next = i < flow->decoding.decoded.count ? flow->decoding.decoded.spans[i] : tail;
         int64_t loss = first_loss(flow, (struct kafka_tcp_span){start, next.start});
-        kafka_ranges_add(&flow->reopened, flow->tcp->all->scope, (struct kafka_tcp_span){loss, next.start});
+        kafka_ranges_add(&flow->decoding.reopened, flow->tcp->all->scope, (struct kafka_tcp_span){loss, next.start});
         start = MAX(start, next.end);
     }
-    return flow->reopened.count;
+    return flow->decoding.reopened.count;
 }
 
 void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all, uint32_t last_frame)
@@ -191,9 +195,9 @@ void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tc
             if (tcp->messages > 0 && !tcp->is_decrypted && flow->last.frame != 0) {
                 coverage->reopened += reopen_losses(flow);
             }
-            flow->overlap_end = flow->sent.end;
-            flow->truncated_packets = 0;
-            flow->copy_messages = 0;
+            flow->decoding.overlap_end = flow->sent.end;
+            flow->defects.truncated_packets = 0;
+            flow->leg.copy_messages = 0;
         }
     }
 }
@@ -205,10 +209,10 @@ static bool count_capture_errors(const struct counter *counter, const struct kaf
     bool out_of_order = counter->settings->reassembles_out_of_order;
     const struct kafka_tcp_span after_loss = {first_loss(flow, span), span.end};
     bool is_lost = after_loss.start < span.end;
-    bool is_truncated = kafka_ranges_overlap(&flow->truncated, span) > 0;
+    bool is_truncated = kafka_ranges_overlap(&flow->defects.truncated, span) > 0;
     const struct kafka_tcp_span unordered = {span.start,
                                              flow->tls.order.is_on ? flow->tls.order.unordered_end : span.end};
-    bool is_late = flow->tcp->is_decrypted && !out_of_order && kafka_ranges_overlap(&flow->late, unordered) > 0;
+    bool is_late = flow->tcp->is_decrypted && !out_of_order && kafka_ranges_overlap(&flow->defects.late, unordered) > 0;
 
     add(counter, KAFKA_OMITTED_LOST, is_lost);
     add(counter, KAFKA_OMITTED_REORDERED, is_late && !is_lost && !is_truncated);
@@ -232,21 +236,22 @@ static bool is_discarded(const struct kafka_connection *connection, const struct
 static void count_undecoded(const struct counter *counter, const struct kafka_tcp_flow *flow,
                             struct kafka_tcp_span span)
 {
-    bool is_counted =
-        counter->follows_overlap && span.end <= flow->overlap_end && kafka_ranges_overlap(&flow->reopened, span) == 0;
+    bool is_counted = counter->follows_overlap && span.end <= flow->decoding.overlap_end &&
+                      kafka_ranges_overlap(&flow->decoding.reopened, span) == 0;
 
     if (span.end <= span.start || is_counted || count_capture_errors(counter, flow, span)) {
         return;
     }
     /* A single byte may be a keep-alive. */
-    if (counter->follows_overlap && flow->syn.frame == 0 && span.start < flow->head_end && span.end - span.start > 1) {
+    if (counter->follows_overlap && flow->syn.frame == 0 && span.start < flow->decoding.head_end &&
+        span.end - span.start > 1) {
         add(counter, KAFKA_OMITTED_BEFORE_OVERLAP, 1);
     }
     const struct kafka_connection *connection = flow->tcp->connection;
     bool has_header = connection != NULL && flow == flow->tcp->client && connection->proxy_size > 0;
-    span.start = MAX(span.start, has_header ? connection->proxy_size : flow->head_end);
+    span.start = MAX(span.start, has_header ? connection->proxy_size : flow->decoding.head_end);
     int64_t bytes = kafka_ranges_overlap(&flow->captured, span);
-    if (flow->lacks_reassembly) {
+    if (flow->decoding.lacks_reassembly) {
         add(counter, KAFKA_OMITTED_NO_REASSEMBLY, bytes > 0);
     } else if (connection != NULL && is_discarded(connection, flow, span)) {
         add(counter, KAFKA_OMITTED_BUFFER_LIMIT, bytes > 0);
@@ -263,11 +268,12 @@ static void count_incomplete(const struct counter *counter, const struct kafka_t
                              struct kafka_tcp_span sent)
 {
     const struct kafka_close_info closed = kafka_tcp_find_close(flow->tcp);
-    bool is_abandoned = flow != flow->tcp->client && closed.by_client && closed.effective_frame <= flow->awaited_frame;
+    bool is_abandoned =
+        flow != flow->tcp->client && closed.by_client && closed.effective_frame <= flow->decoding.awaited_frame;
     bool is_request = flow == flow->tcp->client && flow->tcp->connection != NULL &&
                       kafka_unfinished_request(flow->tcp->connection) != NULL;
 
-    if ((flow->awaited_frame != 0 || is_request) && closed.frame > counter->overlap_frame && !is_abandoned &&
+    if ((flow->decoding.awaited_frame != 0 || is_request) && closed.frame > counter->overlap_frame && !is_abandoned &&
         !count_capture_errors(counter, flow, sent)) {
         add(counter, KAFKA_OMITTED_INCOMPLETE, 1);
     }
@@ -277,12 +283,12 @@ static void count_plaintext(const struct counter *counter, const struct kafka_tc
 {
     struct kafka_tcp_span rest = flow->sent;
 
-    for (uint32_t i = 0; i < flow->decoded.count; i++) {
-        count_undecoded(counter, flow, (struct kafka_tcp_span){rest.start, flow->decoded.spans[i].start});
-        rest.start = MAX(rest.start, flow->decoded.spans[i].end);
+    for (uint32_t i = 0; i < flow->decoding.decoded.count; i++) {
+        count_undecoded(counter, flow, (struct kafka_tcp_span){rest.start, flow->decoding.decoded.spans[i].start});
+        rest.start = MAX(rest.start, flow->decoding.decoded.spans[i].end);
     }
-    if (flow->awaited.start >= rest.start && flow->awaited.end > rest.end) {
-        rest.end = flow->awaited.start;
+    if (flow->decoding.awaited.start >= rest.start && flow->decoding.awaited.end > rest.end) {
+        rest.end = flow->decoding.awaited.start;
         count_incomplete(counter, flow, (struct kafka_tcp_span){rest.end, flow->sent.end});
     }
     /* TCP does not deliver the single byte of a window probe. */
@@ -294,7 +300,7 @@ static void count_plaintext(const struct counter *counter, const struct kafka_tc
 /* Returns the bytes of a TLS flow after the last decrypted ones. */
 static struct kafka_tcp_span undecrypted(const struct kafka_tcp_flow *flow)
 {
-    return (struct kafka_tcp_span){kafka_ranges_next_gap(&flow->decoded, flow->sent.start), flow->sent.end};
+    return (struct kafka_tcp_span){kafka_ranges_next_gap(&flow->decoding.decoded, flow->sent.start), flow->sent.end};
 }
 
 /*
@@ -304,12 +310,14 @@ static struct kafka_tcp_span undecrypted(const struct kafka_tcp_flow *flow)
 static bool has_undecrypted_data(const struct kafka_tcp_flow *flow)
 {
     const struct kafka_tcp_span rest = undecrypted(flow);
-    bool is_established = flow->decoded.count > 0 || flow->tcp->tls_turns >= (flow == flow->tcp->client ? 3U : 5U);
+    bool is_established =
+        flow->decoding.decoded.count > 0 || flow->tcp->tls_turns >= (flow == flow->tcp->client ? 3U : 5U);
     /* TLS collects the rest of a message without calling the dissector. Small records can double its size. */
-    int64_t awaited = flow->awaited.end - flow->awaited.start;
+    int64_t awaited = flow->decoding.awaited.end - flow->decoding.awaited.start;
 
     return rest.end - rest.start > MAX_TLS_OVERHEAD + 2 * awaited ||
-           (awaited == 0 && is_established && flow->tls_record.end != 0 && flow->tls_record.end <= rest.end);
+           (awaited == 0 && is_established && flow->decoding.tls_record.end != 0 &&
+            flow->decoding.tls_record.end <= rest.end);
 }
 
 /* Counts the capture errors in a flow of a decrypted connection. Returns whether decryption stopped early. */
@@ -319,7 +327,7 @@ static bool count_decrypted(const struct counter *counter, const struct kafka_tc
     bool has_stopped =
         count_capture_errors(counter, flow, has_loss ? flow->sent : undecrypted(flow)) || has_undecrypted_data(flow);
 
-    if (!has_stopped && flow->awaited.end > flow->awaited.start) {
+    if (!has_stopped && flow->decoding.awaited.end > flow->decoding.awaited.start) {
         count_incomplete(counter, flow, undecrypted(flow));
     }
     return has_stopped;
@@ -331,10 +339,10 @@ static void count_short_leg(const struct counter *counter, const struct kafka_tc
     const struct kafka_tcp_flow *server = kafka_tcp_peer(flow);
     struct kafka_coverage *total = counter->total;
 
-    if (flow->copied_end <= flow->sent.end + 1) {
+    if (flow->leg.copied_end <= flow->sent.end + 1) {
         return;
     }
-    add(counter, KAFKA_OMITTED_ONLY_IN_COPY, MAX((int64_t)flow->copy_messages + server->copy_messages, 1));
+    add(counter, KAFKA_OMITTED_ONLY_IN_COPY, MAX((int64_t)flow->leg.copy_messages + server->leg.copy_messages, 1));
     if (total->short_leg_count < G_N_ELEMENTS(total->short_legs)) {
         total->short_legs[total->short_leg_count][0] = flow->sender;
         total->short_legs[total->short_leg_count++][1] = server->sender;
@@ -346,8 +354,8 @@ static void count_kafka(const struct counter *counter, const struct kafka_tcp *t
     bool is_partly_decrypted = false;
 
     for (const struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
-        add(counter, flow->is_truncated_upstream ? KAFKA_OMITTED_TRUNCATED_UPSTREAM : KAFKA_OMITTED_TRUNCATED,
-            flow->truncated_packets);
+        add(counter, flow->defects.is_truncated_upstream ? KAFKA_OMITTED_TRUNCATED_UPSTREAM : KAFKA_OMITTED_TRUNCATED,
+            flow->defects.truncated_packets);
         count_short_leg(counter, flow);
         if (flow->last.frame == 0) {
             /* The first few packets of a capture may acknowledge data that preceded it. */
@@ -403,7 +411,7 @@ static void count_encrypted(const struct counter *counter, const struct kafka_tc
 static bool may_be_kafka(const struct counter *counter, const struct kafka_tcp *tcp)
 {
     const struct kafka_tcp_flow *client = tcp->client;
-    bool is_foreign = client != NULL && client->has_preamble && !client->is_framed;
+    bool is_foreign = client != NULL && client->has_preamble && !client->decoding.is_framed;
     bool is_attempt = client != NULL && tcp->turns == 0 && kafka_tcp_peer(client)->syn.frame == 0;
 
     return !is_foreign && !is_attempt && is_broker_port(counter, counter->port);
@@ -446,7 +454,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
         } else if (!is_readable && (tcp->has_tls_handshake || tcp->has_tls_data)) {
             count_encrypted(&counter, tcp);
         } else if (is_readable || may_be_kafka(&counter, tcp) ||
-                   (tcp->client != NULL && tcp->client->copy_messages > 0)) {
+                   (tcp->client != NULL && tcp->client->leg.copy_messages > 0)) {
             count_kafka(&counter, tcp);
         }
     }

@@ -140,7 +140,8 @@ static void compute_throttling(struct kafka_times *times, struct interval *remai
 
 static bool has_losses(const struct kafka_exchange *exchange, const struct kafka_tcp *tcp)
 {
-    return tcp != NULL && MAX(tcp->flows[0].loss_frame, tcp->flows[1].loss_frame) > exchange->request_frame;
+    return tcp != NULL &&
+           MAX(tcp->flows[0].delivery.loss_frame, tcp->flows[1].delivery.loss_frame) > exchange->request_frame;
 }
 
 /* A receiver must not delay an ACK for longer (RFC 9293, section 3.8.6.3). */
@@ -154,13 +155,13 @@ static struct kafka_frame_time find_late_ack(const struct kafka_exchange *exchan
     if (client == NULL) {
         return (struct kafka_frame_time){0};
     }
-    if (client->delivered_frame == exchange->request_frame &&
-        kafka_time_between(&exchange->request_time, &client->delivered.time) >= MAX_ACK_DELAY) {
-        return client->delivered;
+    if (client->delivery.delivered_frame == exchange->request_frame &&
+        kafka_time_between(&exchange->request_time, &client->delivery.delivered.time) >= MAX_ACK_DELAY) {
+        return client->delivery.delivered;
     }
     /* While ACKs are late, the time between two measurements is spent in the same queue. */
     const struct kafka_frame_time *last =
-        client->delays != NULL ? &client->delays[KAFKA_TCP_DELAY_LATE_ACK].last : NULL;
+        client->delivery.delays != NULL ? &client->delivery.delays[KAFKA_TCP_DELAY_LATE_ACK].last : NULL;
     return last != NULL && last->frame > exchange->request_frame ? *last : (struct kafka_frame_time){0};
 }
 
@@ -169,7 +170,7 @@ static int64_t loss_after(const struct kafka_tcp_flow *flow, const nstime_t *tim
 {
     const struct kafka_period *loss;
 
-    for (uint32_t age = 0; (loss = kafka_periods_get(&flow->losses, age)) != NULL; age++) {
+    for (uint32_t age = 0; (loss = kafka_periods_get(&flow->delivery.losses, age)) != NULL; age++) {
         if (kafka_time_between(&loss->start, time) >= 0) {
             return kafka_period_length((struct kafka_period){*time, loss->end});
         }
@@ -183,8 +184,8 @@ static int64_t loss_after(const struct kafka_tcp_flow *flow, const nstime_t *tim
  */
 static int64_t loss_before_response(const struct kafka_tcp_flow *flow, struct kafka_period window)
 {
-    const struct kafka_period *last = kafka_periods_get(&flow->losses, 0);
-    int64_t lost = kafka_periods_overlap(&flow->losses, window);
+    const struct kafka_period *last = kafka_periods_get(&flow->delivery.losses, 0);
+    int64_t lost = kafka_periods_overlap(&flow->delivery.losses, window);
 
     return last != NULL && kafka_time_between(&last->end, &window.end) < lost / 4 ? lost : 0;
 }
@@ -200,14 +201,14 @@ static void compute_response_losses(struct kafka_times *times, int64_t unattribu
     int64_t outbound = loss_before_response(client, before) - loss_after(client, &before.start);
     int64_t inbound = loss_before_response(broker, before);
     int64_t outage = MIN(MAX(outbound, inbound), unattributed);
-    int64_t in_transfer = kafka_periods_overlap(&broker->losses, during);
+    int64_t in_transfer = kafka_periods_overlap(&broker->delivery.losses, during);
 
     in_transfer = MIN(in_transfer, times->transfer - times->zero_window);
     times->transfer -= in_transfer;
     times->network += in_transfer + outage;
     /* An outage shows only once a packet is retransmitted, so it may have started earlier. */
     times->unknown += outage > 0 ? unattributed - outage : 0;
-    times->network_frame = MAX(client->loss_frame, broker->loss_frame);
+    times->network_frame = MAX(client->delivery.loss_frame, broker->delivery.loss_frame);
 }
 
 static void compute_waiting(struct kafka_times *times, struct interval *remaining,
@@ -261,9 +262,10 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
         const struct kafka_tcp_flow *client = response->tcp->client;
         times.network = consume_until(&remaining, exchange->round_trip + loss_after(client, &exchange->request_time));
         /* A large request may need several rounds of retransmissions. */
-        if (client->delivered_frame == exchange->request_frame && client->loss_frame > exchange->request_frame) {
-            times.network +=
-                consume_until(&remaining, kafka_time_between(&exchange->request_time, &client->delivered.time));
+        if (client->delivery.delivered_frame == exchange->request_frame &&
+            client->delivery.loss_frame > exchange->request_frame) {
+            times.network += consume_until(
+                &remaining, kafka_time_between(&exchange->request_time, &client->delivery.delivered.time));
         }
     }
     const struct kafka_frame_time late_ack = find_late_ack(exchange, response->tcp);

@@ -36,6 +36,7 @@
 #include "model/dns.h"
 #include "model/usage.h"
 #include "net/copies.h"
+#include "net/track/drops.h"
 #include "wire/key_fields.h"
 #include "wire/schema/errors.h"
 

@@ -154,7 +154,7 @@ static bool is_gap_permanent(struct kafka_tcp_flow *flow, int64_t start, const t
         order->overdue = flow->last;
     }
     bool is_blocked = start > order->contiguous || is_early;
-    return flow->truncated.count > 0 ||
+    return flow->defects.truncated.count > 0 ||
            (is_blocked &&
             (order->end - order->delivered > max_bytes || wmem_list_count(side->ooo_segments) >= MAX_QUEUED_SEGMENTS ||
              (order->overdue.frame != 0 && kafka_time_between(&order->overdue.time, &flow->last.time) > MAX_GAP_WAIT)));

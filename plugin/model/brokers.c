@@ -14,6 +14,7 @@
 #include "model/clusters.h"
 #include "model/dns.h"
 #include "net/connections.h"
+#include "net/track/sources.h"
 
 /* What a fact is about. Each comment gives the text and the number of its key. */
 enum subject {

@@ -3,7 +3,7 @@
 #ifndef KAFKA_MODEL_CLIENTS_H
 #define KAFKA_MODEL_CLIENTS_H
 
-#include "net/drops.h"
+#include "net/drops_state.h"
 #include "model/brokers.h"
 #include "net/endpoint.h"
 #include "net/time.h"

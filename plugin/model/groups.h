@@ -3,7 +3,7 @@
 #ifndef KAFKA_MODEL_GROUPS_H
 #define KAFKA_MODEL_GROUPS_H
 
-#include "net/drops.h"
+#include "net/drops_state.h"
 #include "model/model.h"
 #include "net/time.h"
 

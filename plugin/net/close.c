@@ -6,6 +6,8 @@
  */
 #include "net/close.h"
 
+#include "net/track/drops.h"
+
 /* The shortest idle timeout that is common in load balancers, firewalls and NAT gateways. */
 #define MIN_IDLE (60000 * KAFKA_MILLISECOND)
 

@@ -37,11 +37,9 @@ struct sighting {
 
 static void read_content(struct sighting *sighting, const struct kafka_tcp_segment *segment)
 {
-    const uint8_t *timestamp = kafka_tcp_find_option(segment, KAFKA_TCP_TIMESTAMPS, 4);
-
-    sighting->has_timestamp = timestamp != NULL;
-    if (timestamp != NULL) {
-        sighting->content = kafka_load32(timestamp);
+    sighting->has_timestamp = segment->has_timestamp;
+    if (segment->has_timestamp) {
+        sighting->content = segment->timestamp;
     } else {
         sighting->content = kafka_fingerprint(segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_FIN), segment->payload,
                                               MIN(segment->captured, COMPARED_BYTES));
@@ -52,10 +50,11 @@ struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg)
 {
     struct kafka_tcp_flow *flow = kafka_tcp_peer(kafka_tcp_peer(leg));
 
-    while (flow->original != NULL) {
+    while (flow->leg.original != NULL) {
         /* Shorten the path for the next call. */
-        flow->original = flow->original->original != NULL ? flow->original->original : flow->original;
-        flow = flow->original;
+        flow->leg.original =
+            flow->leg.original->leg.original != NULL ? flow->leg.original->leg.original : flow->leg.original;
+        flow = flow->leg.original;
     }
     return flow;
 }
@@ -102,11 +101,12 @@ static void make_copy(struct kafka_tcp_flow *client, struct kafka_tcp_flow *orig
     for (size_t i = 0; i < G_N_ELEMENTS(flows); i++) {
         struct kafka_tcp_flow *from = flows[i][0];
         struct kafka_tcp_flow *to = flows[i][1];
-        int64_t end = from->decoded.count > 0 ? from->decoded.spans[from->decoded.count - 1].end : 0;
-        if (MAX(end, from->counted_end) > 0 && to->has_origin) {
-            to->counted_end = kafka_tcp_offset(to, from->origin + (uint32_t)MAX(end, from->counted_end));
+        int64_t end =
+            from->decoding.decoded.count > 0 ? from->decoding.decoded.spans[from->decoding.decoded.count - 1].end : 0;
+        if (MAX(end, from->leg.counted_end) > 0 && to->has_origin) {
+            to->leg.counted_end = kafka_tcp_offset(to, from->origin + (uint32_t)MAX(end, from->leg.counted_end));
         }
-        from->original = to;
+        from->leg.original = to;
         from->source = wmem_new0(copy->all->scope, struct kafka_tcp_source);
     }
     if (copy->previous != NULL) {
@@ -124,7 +124,7 @@ static void promote(struct kafka_tcp_flow *client, struct kafka_tcp_flow *origin
     struct kafka_tcp *tcp = client->tcp;
 
     for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
-        flow->original = NULL;
+        flow->leg.original = NULL;
         flow->source = wmem_map_lookup(tcp->all->sources, &flow->sender);
     }
     tcp->previous = original->tcp;
@@ -148,7 +148,7 @@ static void track_copy(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
         return;
     }
     original->tcp->is_client_side = true;
-    original->copied_end = MAX(original->copied_end, start + segment->length);
+    original->leg.copied_end = MAX(original->leg.copied_end, start + segment->length);
 }
 
 /*
@@ -179,11 +179,11 @@ void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     struct sighting now = {(int64_t)((uint64_t)segment->sequence << 32 | segment->acknowledgment), .at = segment->at,
                            .flow = flow};
     /* Do not match an RST, because its sequence numbers may be zero. */
-    bool is_usable = (segment->flags & KAFKA_TCP_RST) == 0 && flow->original == NULL;
-    bool is_early = flow->sightings < MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
+    bool is_usable = (segment->flags & KAFKA_TCP_RST) == 0 && flow->leg.original == NULL;
+    bool is_early = flow->leg.sightings < MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
     struct sighting *earlier = is_usable ? wmem_map_lookup(all->sightings, &now.numbers) : NULL;
 
-    if (flow->original != NULL && (segment->flags & KAFKA_TCP_RST) == 0) {
+    if (flow->leg.original != NULL && (segment->flags & KAFKA_TCP_RST) == 0) {
         track_copy(flow, segment);
     }
     if (!is_usable || (earlier == NULL && !is_early)) {
@@ -193,14 +193,14 @@ void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     if (earlier == NULL) {
         earlier = wmem_memdup(all->scope, &now, sizeof now);
         wmem_map_insert(all->sightings, &earlier->numbers, earlier);
-        flow->sightings++;
+        flow->leg.sightings++;
         return;
     }
     struct kafka_tcp_flow *first = kafka_tcp_original(earlier->flow);
     if (first->tcp != flow->tcp && is_same_segment(earlier, &now)) {
         link_legs(first, flow);
     }
-    if (is_early && flow->original == NULL) {
+    if (is_early && flow->leg.original == NULL) {
         *earlier = now;
     }
 }

@@ -21,7 +21,7 @@ struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg);
 /* Returns whether a connection is a copy. `tcp` may be NULL. */
 static inline bool kafka_tcp_is_copy(const struct kafka_tcp *tcp)
 {
-    return tcp != NULL && tcp->flows[0].original != NULL;
+    return tcp != NULL && tcp->flows[0].leg.original != NULL;
 }
 
 #endif

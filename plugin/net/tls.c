@@ -373,7 +373,7 @@ static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_f
         failure.kind = is_plaintext ? KAFKA_TLS_FAILED_PLAINTEXT : KAFKA_TLS_FAILED_ALERT;
         failure.alert_code = sender->tls.alert_code;
     } else if ((flow->fin.frame != now->frame && flow->rst.frame != now->frame && flow->read_frame != now->frame &&
-                flow->last_retransmission.frame != now->frame) ||
+                flow->delivery.last_retransmission.frame != now->frame) ||
                !classify_close(&failure)) {
         return;
     }

@@ -15,8 +15,6 @@
 #define VNI_FLAG  0x08
 #define IP_OFFSET (8 + 14)
 
-#define TCP_HEADER_SIZE 20
-
 /* One direction of a Kafka connection in a tunnel. */
 struct tunneled {
     uint16_t port;
@@ -47,7 +45,7 @@ void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const 
     bool is_v4 = kafka_load16(ip - 2) == 0x0800 && ip[0] == 0x45 && ip[9] == 6;
     bool is_v6 = kafka_load16(ip - 2) == 0x86dd && ip[0] >> 4 == 6 && ip[6] == 6;
     size_t tcp = IP_OFFSET + (is_v4 ? 20 : 40);
-    if ((!is_v4 && !is_v6) || size < tcp + TCP_HEADER_SIZE) {
+    if ((!is_v4 && !is_v6) || size < tcp + KAFKA_TCP_HEADER_SIZE) {
         return;
     }
     struct tunneled flow = {.port = port};

@@ -66,7 +66,7 @@ void kafka_turns_track(struct kafka_tcp_flow *flow, int64_t start)
     const struct kafka_tcp *tcp = flow->tcp;
     uint32_t frame = flow->last_payload.frame;
 
-    if (!tcp->has_tls_data || flow->last_retransmission.frame == frame ||
+    if (!tcp->has_tls_data || flow->delivery.last_retransmission.frame == frame ||
         (flow->tls.alert.frame != 0 && flow->tls.data_frame != frame)) {
         return;
     }

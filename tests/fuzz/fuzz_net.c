@@ -15,6 +15,7 @@
 #include "net/close.h"
 #include "net/copies.h"
 #include "net/tls.h"
+#include "net/track/track.h"
 #include "net/tunnel.h"
 
 enum { FROM_SERVER = 1, IPV6 = 2, DECRYPTED = 4, DECODED = 8, SAME_FRAME = 16, ZERO_WINDOW = 32, ICMP = 64, UDP = 128 };
@@ -81,19 +82,20 @@ static void check_flow(const struct capture *capture, const struct kafka_tcp_flo
     const struct kafka_tcp *tcp = flow->tcp;
     const struct kafka_period lifetime = {tcp->first.time, kafka_tcp_observed_until(flow)};
     const struct kafka_close_info closed = kafka_tcp_find_close_for(flow);
-    int64_t lost = kafka_periods_overlap(&flow->losses, lifetime);
+    int64_t lost = kafka_periods_overlap(&flow->delivery.losses, lifetime);
 
     check_ranges(capture, &flow->captured);
-    check_ranges(capture, &flow->late);
-    check_ranges(capture, &flow->truncated);
+    check_ranges(capture, &flow->defects.late);
+    check_ranges(capture, &flow->defects.truncated);
     REQUIRE(flow->captured.count == 0 || flow->captured.spans[flow->captured.count - 1].end <= flow->sent.end);
     REQUIRE(lost >= 0 && lost <= kafka_period_length(lifetime));
     REQUIRE(closed.frame <= capture->frame && (closed.frame != 0) == (closed.description != NULL));
     REQUIRE(flow->tls.head_size < sizeof flow->tls.head && flow->waits.long_count <= flow->waits.count);
     REQUIRE(kafka_tcp_client_score(flow) == -kafka_tcp_client_score(kafka_tcp_peer(flow)));
     REQUIRE(!kafka_tcp_is_delivered(flow, capture->frame));
-    for (size_t i = 0; flow->delays != NULL && i < KAFKA_TCP_DELAY_KINDS; i++) {
-        REQUIRE(flow->delays[i].longest >= 0 && flow->delays[i].longest <= flow->delays[i].total);
+    for (size_t i = 0; flow->delivery.delays != NULL && i < KAFKA_TCP_DELAY_KINDS; i++) {
+        REQUIRE(flow->delivery.delays[i].longest >= 0 &&
+                flow->delivery.delays[i].longest <= flow->delivery.delays[i].total);
     }
     if (flow->icmp != NULL) {
         REQUIRE(flow->icmp->since.frame <= flow->icmp->at.frame);
@@ -134,7 +136,7 @@ static void send_segment(struct kafka_history *history, const struct kafka_tcp_s
     /* Imitates the dissector finding a message. */
     if ((mode & DECODED) != 0 && flow->tcp->client != NULL && flow->last_payload.frame == segment->at.frame) {
         flow->tcp->messages++;
-        kafka_ranges_add(&flow->decoded, history->scope,
+        kafka_ranges_add(&flow->decoding.decoded, history->scope,
                          (struct kafka_tcp_span){flow->segment_end - segment->length, flow->segment_end});
     }
     kafka_tls_end_segment(flow, &segment->at, is_decrypted,
@@ -167,7 +169,7 @@ static void run_step(struct capture *capture, const struct step *step, const uin
     capture->steps++;
     capture->frame += capture->frame == 0 || (step->mode & SAME_FRAME) == 0;
     capture->microseconds += expand(step->delay);
-    const struct kafka_tcp_segment segment = {
+    struct kafka_tcp_segment segment = {
         .at = {capture->frame,
                {(time_t)(capture->microseconds / 1000000), (int)(capture->microseconds % 1000000 * 1000)}},
         .source = endpoint_of(step, from_server),
@@ -179,9 +181,8 @@ static void run_step(struct capture *capture, const struct step *step, const uin
         .length = step->captured + (uint32_t)step->missing * step->missing,
         .captured = step->captured,
         .payload = payload != NULL ? payload : bytes,
-        .options_length = step->options_length,
-        .options = options,
     };
+    kafka_tcp_read_options(&segment, options, step->options_length);
     if ((step->mode & UDP) != 0) {
         kafka_tunnel_track(capture->history->tcp, segment.destination.port, payload, step->captured);
     } else if ((step->mode & ICMP) != 0) {

@@ -109,7 +109,8 @@ static void on_message(void *context, const struct kafka_decoded *message)
     struct departure *departure = has_paused ? end_departure(context, broker, &message->info.at) : NULL;
     /* Infer a freeze if the connection survived without loss, which rules out a restart and a network failure. */
     if (departure != NULL && tcp != NULL && tcp == message->connection->tcp) {
-        departure->was_frozen = MAX(tcp->flows[0].loss_frame, tcp->flows[1].loss_frame) < broker->fetched.frame;
+        departure->was_frozen =
+            MAX(tcp->flows[0].delivery.loss_frame, tcp->flows[1].delivery.loss_frame) < broker->fetched.frame;
     }
     broker->fetched = message->info.at;
     broker->tcp = message->connection->tcp;

@@ -7,6 +7,7 @@
  */
 #include "findings/consumers/readers.h"
 #include "net/connections.h"
+#include "net/track/drops.h"
 
 #define MAX_TRENDS 8192
 #define MAX_OFFSET (INT64_C(1) << 59)

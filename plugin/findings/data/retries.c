@@ -64,8 +64,8 @@ static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited
     /* Check for an abandoned connection, because the client then discards its unread responses. */
     bool was_abandoned = close.frame != 0 && (connection->last_answered < connection->request_count ||
                                               connection->response_frame > close.effective_frame ||
-                                              client->last_retransmission.frame > exchange->request_frame);
-    return was_abandoned || kafka_tcp_peer(client)->last_retransmission.frame >= exchange->response_frame ||
+                                              client->delivery.last_retransmission.frame > exchange->request_frame);
+    return was_abandoned || kafka_tcp_peer(client)->delivery.last_retransmission.frame >= exchange->response_frame ||
            MAX(client->last.frame, kafka_tcp_peer(client)->read_frame) < exchange->response_frame;
 }
 
@@ -84,7 +84,7 @@ static bool is_retry(const struct kafka_decoded *message, const struct recent *o
         /* Accept a retry on the same connection, as KafkaJS sends it, if packet loss delayed the response. */
         const struct kafka_tcp *tcp = old->attempt.connection->tcp;
         bool was_delayed =
-            has_waited && tcp != NULL && kafka_tcp_peer(tcp->client)->loss_frame > exchange->response_frame;
+            has_waited && tcp != NULL && kafka_tcp_peer(tcp->client)->delivery.loss_frame > exchange->response_frame;
         return has_reconnected ? may_have_missed(&old->attempt, has_waited) : was_delayed;
     }
     if (status == KAFKA_STATUS_FAILED) {

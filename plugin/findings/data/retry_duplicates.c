@@ -10,6 +10,7 @@
 #include "findings/detector.h"
 #include "findings/data/retries.h"
 #include "history/close.h"
+#include "net/track/drops.h"
 #include "wire/schema/errors.h"
 
 /* The acknowledged offsets of a partition. */

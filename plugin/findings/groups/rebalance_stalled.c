@@ -10,6 +10,7 @@
 #include "findings/detector.h"
 #include "history/close.h"
 #include "net/connections.h"
+#include "net/track/drops.h"
 
 #define MIN_WAIT (15000 * KAFKA_MILLISECOND)
 

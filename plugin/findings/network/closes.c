@@ -13,6 +13,7 @@
  * and otherwise a note. A single close is a note if it followed a long silence and a write was given up.
  */
 #include "findings/network/idle_closes.h"
+#include "net/track/drops.h"
 #include "wire/partitions.h"
 #include "wire/schema/removed.h"
 
@@ -204,7 +205,7 @@ static int64_t idle_before_burst(const struct kafka_link *link)
         return 0;
     }
     return link->client->burst.frame == tcp->first_payload_frame && link->client->syn.frame == 0
-               ? kafka_time_between(&tcp->all->first_time, &link->client->progress.time)
+               ? kafka_time_between(&tcp->all->first_time, &link->client->delivery.progress.time)
                : link->client->burst.idle;
 }
 
@@ -230,7 +231,7 @@ static int64_t idle_before_close(const struct kafka_link *link)
     if (link->client->burst.frame < link->closed.effective_frame) {
         return 0;
     }
-    return idle_before_burst(link) - kafka_time_between(&link->closed.time, &link->client->progress.time);
+    return idle_before_burst(link) - kafka_time_between(&link->closed.time, &link->client->delivery.progress.time);
 }
 
 /* Returns whether an encrypted connection closed soon after the client's unanswered record, or after its handshake. */
@@ -275,8 +276,9 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
         is_stale(link)) {
         return drop;
     }
-    if (kafka_flow_stuck_time(link->client) > 0 && (!is_closed || link->closed.frame > link->client->progress.frame)) {
-        drop.at = link->client->progress;
+    if (kafka_flow_stuck_time(link->client) > 0 &&
+        (!is_closed || link->closed.frame > link->client->delivery.progress.frame)) {
+        drop.at = link->client->delivery.progress;
         drop.cause = drop.idle >= MIN_IDLE && kafka_tcp_pending_icmp(link->client) == NULL ? AFTER_IDLE : UNDELIVERED;
         return drop;
     }

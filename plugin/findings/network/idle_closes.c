@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "findings/network/idle_closes.h"
 
+#include "net/track/drops.h"
+
 /* No idle timeout is shorter than this, so shorter silences need not be recorded. */
 #define MIN_SILENCE (1000 * KAFKA_MILLISECOND)
 

@@ -2,6 +2,9 @@
 #include "findings/network/links.h"
 
 #include "history/cluster/evidence.h"
+#include "net/track/delivery.h"
+#include "net/track/drops.h"
+#include "net/track/sources.h"
 
 /* A flow is stuck after this time without progress, which is four retransmissions in a row on Linux. */
 #define MIN_STUCK (3000 * KAFKA_MILLISECOND)
@@ -135,13 +138,14 @@ static int64_t hole_length(const struct kafka_tcp_flow *flow)
 struct kafka_tcp_delays kafka_flow_delays(const struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kind)
 {
     const struct kafka_tcp_flow *receiver = kafka_tcp_peer(flow);
-    struct kafka_tcp_delays delays = flow->delays != NULL ? flow->delays[kind] : (struct kafka_tcp_delays){0};
+    struct kafka_tcp_delays delays =
+        flow->delivery.delays != NULL ? flow->delivery.delays[kind] : (struct kafka_tcp_delays){0};
 
-    if (kind == KAFKA_TCP_DELAY_ZERO_WINDOW && receiver->zero_window_since.frame != 0) {
+    if (kind == KAFKA_TCP_DELAY_ZERO_WINDOW && receiver->window.zero_since.frame != 0) {
         int64_t length =
-            kafka_period_length((struct kafka_period){receiver->zero_window_since.time, receiver->last.time});
+            kafka_period_length((struct kafka_period){receiver->window.zero_since.time, receiver->last.time});
         kafka_tcp_delays_merge(&delays, &(struct kafka_tcp_delays){1, receiver->last.frame, length, length,
-                                                                   receiver->zero_window_since, receiver->last});
+                                                                   receiver->window.zero_since, receiver->last});
     }
     return delays;
 }
@@ -149,14 +153,14 @@ struct kafka_tcp_delays kafka_flow_delays(const struct kafka_tcp_flow *flow, enu
 int64_t kafka_flow_stuck_time(const struct kafka_tcp_flow *flow)
 {
     const struct kafka_tcp_flow *receiver = kafka_tcp_peer(flow);
-    const struct kafka_period *loss = kafka_periods_get(&flow->losses, 0);
+    const struct kafka_period *loss = kafka_periods_get(&flow->delivery.losses, 0);
     int64_t time = 0;
 
-    if (flow->progress.frame == 0 || flow->acknowledged >= flow->sent.end) {
+    if (flow->delivery.progress.frame == 0 || flow->acknowledged >= flow->sent.end) {
         return 0;
     }
-    if (loss != NULL && flow->loss_frame > flow->progress.frame) {
-        time = kafka_time_between(&flow->progress.time, &loss->end);
+    if (loss != NULL && flow->delivery.loss_frame > flow->delivery.progress.frame) {
+        time = kafka_time_between(&flow->delivery.progress.time, &loss->end);
     } else if (receiver->last.frame > flow->last_payload.frame && hole_length(flow) > 0) {
         time = kafka_time_between(&flow->last_payload.time, &receiver->last.time);
     }
@@ -171,10 +175,11 @@ bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow)
     if (kafka_tcp_pending_icmp(flow) != NULL) {
         return flow->icmp->kind == KAFKA_ICMP_TOO_BIG;
     }
-    int64_t length = flow->loss_frame > flow->progress.frame ? flow->loss_length : hole_length(flow);
-    bool is_receiver_alive = kafka_tcp_peer(flow)->last.frame > flow->progress.frame;
-    return length >= MIN_LARGE_SEGMENT && (length > flow->max_delivered || is_receiver_alive) &&
-           (is_receiver_alive || flow->max_delivered > 0);
+    int64_t length =
+        flow->delivery.loss_frame > flow->delivery.progress.frame ? flow->delivery.loss_length : hole_length(flow);
+    bool is_receiver_alive = kafka_tcp_peer(flow)->last.frame > flow->delivery.progress.frame;
+    return length >= MIN_LARGE_SEGMENT && (length > flow->delivery.max_delivered || is_receiver_alive) &&
+           (is_receiver_alive || flow->delivery.max_delivered > 0);
 }
 
 void kafka_observe_other_names(const struct kafka_finding_report *report, struct kafka_finding *finding,

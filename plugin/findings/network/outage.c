@@ -156,10 +156,10 @@ static void scan_rejection(const struct scan *scan, const struct kafka_link *lin
 /* Counts a connection that retransmits in vain. A host that has lost power sends no RST, so clients keep waiting. */
 static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
-    const struct kafka_period *loss = kafka_periods_get(&client->losses, 0);
+    const struct kafka_period *loss = kafka_periods_get(&client->delivery.losses, 0);
     struct outage *outage =
         loss != NULL && kafka_tcp_peer(client)->fin.frame == 0 && kafka_period_length(*loss) >= KAFKA_MIN_SILENCE
-            ? get_outage(scan, kafka_tcp_peer(client), client->loss_frame)
+            ? get_outage(scan, kafka_tcp_peer(client), client->delivery.loss_frame)
             : NULL;
 
     /* Require the loss to begin near the last response. After a long pause, a firewall may have expired the flow. */
@@ -167,7 +167,7 @@ static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp
         outage->stuck++;
         add_icmp(outage, client);
         kafka_evidence_add(&outage->evidence, &outage->silence->start);
-        kafka_evidence_add(&outage->evidence, &(struct kafka_frame_time){client->loss_frame, loss->end});
+        kafka_evidence_add(&outage->evidence, &(struct kafka_frame_time){client->delivery.loss_frame, loss->end});
     }
 }
 

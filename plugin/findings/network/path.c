@@ -8,6 +8,7 @@
  * is stuck at a large segment, and either an ICMP error or evidence that smaller packets still pass.
  */
 #include "findings/network/links.h"
+#include "net/track/delivery.h"
 
 /* Heavy loss: this many waits for a retransmission, for one in LOSS_RATIO segments, that add up to MIN_TOTAL. */
 #define MIN_LOSSES 10
@@ -231,10 +232,11 @@ static void report_black_holes(struct kafka_finding_report *report, struct kafka
         struct black_hole *hole = kafka_lru_get(all, &key);
         const struct kafka_tcp_flow *receiver = kafka_tcp_peer(flow);
         hole->is_confirmed |= (hole->links.count > 0 && link->client->syn.frame > hole->links.evidence.first.frame) ||
-                              (receiver->last.frame > flow->loss_frame && flow->loss_frame > flow->progress.frame &&
-                               flow->loss_length > flow->max_delivered);
+                              (receiver->last.frame > flow->delivery.loss_frame &&
+                               flow->delivery.loss_frame > flow->delivery.progress.frame &&
+                               flow->delivery.loss_length > flow->delivery.max_delivered);
         kafka_link_tally_add(&hole->links, link);
-        kafka_evidence_add(&hole->links.evidence, &flow->progress);
+        kafka_evidence_add(&hole->links.evidence, &flow->delivery.progress);
         kafka_evidence_add(&hole->links.evidence, &flow->last);
     }
     for (const struct black_hole *hole = NULL; (hole = kafka_lru_next(all, hole)) != NULL;) {

@@ -9,6 +9,7 @@
  */
 #include "findings/network/links.h"
 #include "model/dns.h"
+#include "net/track/drops.h"
 
 /* Within this time, a host goes on from an answer to its next query or to a connection. */
 #define MAX_REACTION (1000 * KAFKA_MILLISECOND)

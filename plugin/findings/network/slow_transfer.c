@@ -7,6 +7,7 @@
  * receiving them. It is only a note if the lag did not grow. Delays from a zero window are exempt.
  */
 #include "findings/network/links.h"
+#include "net/track/delivery.h"
 
 #define MIN_RESPONSES 3
 #define MIN_TRANSFER  (500 * KAFKA_MILLISECOND) /* of one response */
@@ -146,11 +147,11 @@ static void observe_window(const struct kafka_finding_report *report, struct kaf
     kafka_finding_observe(report, finding, "The rate is %.0f kB per round trip of %s", in_flight / 1000,
                           kafka_describe_duration(report, round_trip));
     finding->advice = transfers->partition != NULL ? KAFKA_ADVICE_SLOW_TRANSFER_WINDOW : finding->advice;
-    if (client->lacks_window_scale || broker->lacks_window_scale) {
+    if (client->window.lacks_scale || broker->window.lacks_scale) {
         kafka_finding_observe(report, finding, "TCP window scaling is off: the %s lacks the option",
-                              client->lacks_window_scale ? "client's SYN" : "broker's SYN-ACK");
+                              client->window.lacks_scale ? "client's SYN" : "broker's SYN-ACK");
         finding->advice = KAFKA_ADVICE_SLOW_TRANSFER_NO_SCALING;
-    } else if (!broker->has_window_scale) {
+    } else if (!broker->window.has_scale) {
         kafka_finding_observe(report, finding, "Without the handshake, it is unknown whether TCP window scaling is on");
     }
 }

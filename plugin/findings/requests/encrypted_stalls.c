@@ -9,6 +9,7 @@
  */
 #include "findings/detector.h"
 #include "findings/network/links.h"
+#include "net/track/sources.h"
 
 /* A wait is unusual if the connection has this many short waits for each long one. */
 #define MIN_RATIO 5
@@ -66,8 +67,8 @@ static void add_link(struct kafka_lru *brokers, const struct kafka_link *link)
     struct kafka_tcp_wait current = client->waits.current;
 
     /* Skip the longest wait if there was packet loss since it began, because the path may be at fault. */
-    if (client->loss_frame <= client->waits.longest.start.frame &&
-        broker->loss_frame <= client->waits.longest.start.frame) {
+    if (client->delivery.loss_frame <= client->waits.longest.start.frame &&
+        broker->delivery.loss_frame <= client->waits.longest.start.frame) {
         add_wait(brokers, link, &client->waits.longest, false);
     }
     if (broker->sent.end == client->waits.awaited && kafka_tcp_is_delivered(client, current.start.frame)) {

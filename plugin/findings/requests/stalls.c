@@ -13,6 +13,8 @@
 #include "findings/tally.h"
 #include "history/close.h"
 #include "history/order.h"
+#include "net/track/drops.h"
+#include "net/track/sources.h"
 
 /* Shorter delays are ignored. */
 #define MIN_DELAY (500 * KAFKA_MILLISECOND)
@@ -376,10 +378,10 @@ static const struct kafka_exchange *find_unanswered(const struct kafka_connectio
     const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
     const struct kafka_period silence = {broker->last_payload.time, kafka_tcp_observed_until(client)};
     bool has_stopped = oldest->partial_response != NULL && kafka_tcp_is_complete(broker) &&
-                       client->zero_window_since.frame == 0 && kafka_period_length(silence) >= KAFKA_MIN_STALL;
+                       client->window.zero_since.frame == 0 && kafka_period_length(silence) >= KAFKA_MIN_STALL;
     bool has_sent = broker->last_payload.frame > MAX(oldest->request_frame, connection->response_frame) && !has_stopped;
     /* Skip a request that the client is still sending, unless the broker has stopped reading. */
-    bool is_sending = kafka_unfinished_request(connection) == oldest && broker->zero_window_since.frame == 0;
+    bool is_sending = kafka_unfinished_request(connection) == oldest && broker->window.zero_since.frame == 0;
     return !may_be_queued && !has_sent && !is_sending && kafka_tcp_is_delivered(client, oldest->request_frame) ? oldest
                                                                                                                : NULL;
 }

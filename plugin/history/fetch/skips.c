@@ -17,6 +17,7 @@
 #include "history/fetch/predecessor.h"
 #include "model/partitions.h"
 #include "net/connections.h"
+#include "net/track/drops.h"
 #include "wire/schema/errors.h"
 
 #define LATEST_TIMESTAMP (-1)

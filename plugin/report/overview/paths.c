@@ -4,6 +4,7 @@
 #include "report/overview/paths.h"
 
 #include "measure/totals.h"
+#include "net/track/delivery.h"
 
 /* Counts up to the last captured or acknowledged byte, so that packets missing from the capture are included. */
 static int64_t count_bytes(const struct kafka_tcp_flow *flow)

@@ -4,6 +4,7 @@
 
 #include "history/group/rebalances.h"
 #include "history/track.h"
+#include "net/track/track.h"
 
 struct recorder {
     struct kafka_history *history;

@@ -4,6 +4,7 @@
 
 #include "builder.h"
 #include "net/tls.h"
+#include "net/track/track.h"
 
 enum { BODY_OFFSET = 9, EXTENSIONS_OFFSET = 50 };
 

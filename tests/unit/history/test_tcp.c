@@ -3,6 +3,7 @@
 #include "fixture.h"
 
 #include "net/connections.h"
+#include "net/track/track.h"
 
 #define SIZE 512
 
@@ -73,9 +74,9 @@ static void test_keep_alive_is_not_a_retransmission(void **state)
 
     track(all, 2, true, 0, UINT32_MAX - 9, 30);
     track(all, 3, true, 0, 19, 1);
-    assert_int_equal(flow->last_retransmission.frame, 2);
+    assert_int_equal(flow->delivery.last_retransmission.frame, 2);
     assert_int_equal(flow->last.frame, 3);
-    assert_int_equal(flow->late.count, 0);
+    assert_int_equal(flow->defects.late.count, 0);
 }
 
 static void test_offsets_beyond_4_gib(void **state)

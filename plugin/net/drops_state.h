@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Bytes that were acknowledged but are not in the capture. A tap may deliver an ACK before its data, so a drop counts
- * only as long as its bytes are missing. The functions are in connections.h.
+ * only as long as its bytes are missing. Maintained by track/drops.h.
  */
-#ifndef KAFKA_NET_DROPS_H
-#define KAFKA_NET_DROPS_H
+#ifndef KAFKA_NET_DROPS_STATE_H
+#define KAFKA_NET_DROPS_STATE_H
 
 #include "net/periods.h"
 #include "net/ranges.h"
+
+struct kafka_tcp_flow;
 
 struct kafka_drop {
     const struct kafka_tcp_flow *flow;
