@@ -39,10 +39,8 @@ typedef gboolean kafka_heuristic_result;
 /* Result types of the callback that validates a row of a preference table, and of a wmem_user_cb_t. */
 #if KAFKA_WIRESHARK_AT_LEAST(4, 2)
 typedef bool kafka_row_result;
-typedef bool kafka_wmem_result;
 #else
 typedef gboolean kafka_row_result;
-typedef gboolean kafka_wmem_result;
 #endif
 
 /* Returns where a TLS heuristic stores the dissector handle for subsequent application data. */

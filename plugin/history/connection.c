@@ -7,6 +7,8 @@
 #include "net/copies.h"
 #include "containers/list.h"
 #include "model/clients.h"
+#include "model/groups.h"
+#include "net/track/drops.h"
 
 /* Fewer missing bytes than these may be just a FIN or a TLS alert. */
 #define MIN_LOST_RESPONSE     8
@@ -419,4 +421,18 @@ uint32_t kafka_connection_find_pdu(const struct kafka_connection *connection, ui
         }
     }
     return KAFKA_NO_PDU;
+}
+
+void kafka_connection_track_unreadable(const struct kafka_connection *connection)
+{
+    const struct kafka_identity *identity = connection != NULL ? connection->identity : NULL;
+    struct kafka_client *client = identity != NULL ? identity->client : NULL;
+
+    if (client == NULL || connection->tcp == NULL ||
+        !kafka_drops_merge(&client->unreadable, &connection->tcp->unreadable)) {
+        return;
+    }
+    KAFKA_FOR_EACH (struct kafka_group, group, client->groups) {
+        (void)kafka_drops_merge(&group->unreadable, &client->unreadable);
+    }
 }

@@ -3,6 +3,7 @@
 
 #include "net/close.h"
 #include "net/copies.h"
+#include "net/deferred/deferred.h"
 #include "net/reassembly.h"
 #include "wire/tls.h"
 
@@ -180,6 +181,15 @@ static uint32_t reopen_losses(struct kafka_tcp_flow *flow)
     return flow->decoding.reopened.count;
 }
 
+void kafka_coverage_exclude_overlap(struct kafka_tcp *tcp)
+{
+    for (struct kafka_tcp_flow *flow = tcp->flows; flow < tcp->flows + 2; flow++) {
+        flow->decoding.overlap_end = flow->sent.end;
+        flow->defects.truncated_packets = 0;
+        flow->leg.copy_messages = 0;
+    }
+}
+
 void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all, uint32_t last_frame)
 {
     if (coverage->follows_overlap) {
@@ -195,10 +205,8 @@ void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tc
             if (tcp->messages > 0 && !tcp->is_decrypted && flow->last.frame != 0) {
                 coverage->reopened += reopen_losses(flow);
             }
-            flow->decoding.overlap_end = flow->sent.end;
-            flow->defects.truncated_packets = 0;
-            flow->leg.copy_messages = 0;
         }
+        kafka_coverage_exclude_overlap(tcp);
     }
 }
 
@@ -457,5 +465,13 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
                    (tcp->client != NULL && tcp->client->leg.copy_messages > 0)) {
             count_kafka(&counter, tcp);
         }
+    }
+}
+
+void kafka_coverage_count_deferred(const struct kafka_deferred *deferred, struct kafka_coverage *total)
+{
+    for (unsigned port = 0; port <= UINT16_MAX; port++) {
+        const struct counter counter = {.total = total, .port = (uint16_t)port};
+        add_to(&counter, &total->unread_tls, kafka_deferred_count_tls(deferred, counter.port));
     }
 }

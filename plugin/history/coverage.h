@@ -105,6 +105,9 @@ void kafka_coverage_track(struct kafka_coverage *coverage, const struct kafka_fr
 void kafka_coverage_end_overlap(struct kafka_coverage *coverage, struct kafka_tcp_connections *all,
                                 uint32_t last_frame);
 
+/* Declares the same for one connection, whose packets were deferred. */
+void kafka_coverage_exclude_overlap(struct kafka_tcp *tcp);
+
 struct kafka_coverage_settings {
     bool reassembles_out_of_order;
     bool (*is_kafka_port)(uint16_t port); /* whether the port is configured for Kafka */
@@ -118,10 +121,9 @@ bool kafka_is_related_port(const struct kafka_tcp_connections *all, const struct
 void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kafka_tcp_connections *all,
                           const struct kafka_coverage_settings *settings, struct kafka_coverage *total);
 
-/* Further listeners and controllers conventionally use 9093 to 9099, 19092, 29093 and so on. */
-static inline bool kafka_is_conventional_port(uint16_t port)
-{
-    return port < 30000 && port % 10000 >= 9092 && port % 10000 <= 9099;
-}
+struct kafka_deferred;
+
+/* Adds the TLS connections that are not tracked to `total`. Takes time linear in the ports and connections. */
+void kafka_coverage_count_deferred(const struct kafka_deferred *deferred, struct kafka_coverage *total);
 
 #endif

@@ -27,6 +27,7 @@ struct kafka_history {
     struct kafka_model *model;
     const struct kafka_identity *unknown_sender; /* its client has neither an address nor an ID */
     struct kafka_tcp_connections *tcp;
+    struct kafka_deferred *deferred;   /* the TCP connections that are not tracked */
     struct kafka_stream_pool *streams; /* NULL until there is plaintext */
     struct kafka_coverage *coverage;   /* only the counts that are final at once; see kafka_coverage_count() */
     struct kafka_topic_inference *topic_inference; /* private to fetch/topic_inference.c */

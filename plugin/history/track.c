@@ -32,11 +32,12 @@
 #include "history/violations/detect.h"
 #include "containers/hash.h"
 #include "containers/list.h"
+#include "history/segments.h"
 #include "model/clusters.h"
 #include "model/dns.h"
 #include "model/usage.h"
 #include "net/copies.h"
-#include "net/track/drops.h"
+#include "net/deferred/deferred.h"
 #include "wire/key_fields.h"
 #include "wire/schema/errors.h"
 
@@ -45,13 +46,14 @@ struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
     struct kafka_history *history = wmem_new0(scope, struct kafka_history);
 
     history->scope = scope;
+    history->tcp = kafka_tcp_connections_new(scope);
+    history->deferred = kafka_deferred_new(history->tcp, kafka_segments_replay, history);
     history->model = kafka_model_new(scope);
-    history->model->brokers = kafka_brokers_new(scope);
+    history->model->brokers = kafka_brokers_new(scope, history->deferred);
     history->model->dns = kafka_dns_new(scope, &history->findings_dropped);
     struct kafka_identity *unknown = wmem_new0(scope, struct kafka_identity);
     kafka_model_identify(history->model, unknown, &(struct kafka_endpoint){0});
     history->unknown_sender = unknown;
-    history->tcp = kafka_tcp_connections_new(scope);
     history->coverage = wmem_new0(scope, struct kafka_coverage);
     history->sessions = kafka_sessions_new(scope);
     history->producers = kafka_producers_new(scope);
@@ -569,21 +571,6 @@ static void check_body(struct kafka_decoded *message, struct kafka_pdu *pdu)
     message->cache->has_contents = false;
 }
 
-/* Passes on to a connection's latest client and its groups that some of its messages may be missing or incomplete. */
-static void track_unreadable(const struct kafka_connection *connection)
-{
-    const struct kafka_identity *identity = connection != NULL ? connection->identity : NULL;
-    struct kafka_client *client = identity != NULL ? identity->client : NULL;
-
-    if (client == NULL || connection->tcp == NULL ||
-        !kafka_drops_merge(&client->unreadable, &connection->tcp->unreadable)) {
-        return;
-    }
-    KAFKA_FOR_EACH (struct kafka_group, group, client->groups) {
-        (void)kafka_drops_merge(&group->unreadable, &client->unreadable);
-    }
-}
-
 /* Records that the connection's cluster serves the topics and the group of a response. */
 static void track_usage(const struct kafka_decoded *response)
 {
@@ -659,7 +646,7 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
         track_invalid_request(message, bytes);
         track_sender(message, &valid);
     }
-    track_unreadable(connection);
+    kafka_connection_track_unreadable(connection);
     kafka_track_broker(message);
     message->info.cluster =
         kafka_cluster_id(kafka_usage_cluster(history->model, &connection->broker, message->sender->client));
@@ -743,31 +730,4 @@ const struct kafka_request_start *kafka_find_request_start(const struct kafka_hi
 
     /* The frame number of a packet that a read filter dropped is reused. */
     return start != NULL && !start->is_whole && nstime_cmp(&start->at.time, &packet->time) == 0 ? start : NULL;
-}
-
-void kafka_track_segment(const struct kafka_history *history, const struct kafka_tcp_flow *flow,
-                         const struct kafka_frame_time *now)
-{
-    const struct kafka_tcp *tcp = flow->tcp;
-    const struct kafka_coverage_settings settings = {.is_kafka_port = history->tcp->is_kafka_port};
-
-    if (flow == tcp->client && flow->syn.frame == now->frame) {
-        flow->tcp->dns_answer =
-            kafka_dns_find_answer(history->model->dns, &flow->sender, &kafka_tcp_peer(flow)->sender, NULL);
-    }
-    kafka_track_server_name(history, flow->tcp);
-    if (!kafka_events_are_wanted(history->model) || tcp->client == NULL || kafka_tcp_is_copy(tcp)) {
-        return;
-    }
-    track_unreadable(tcp->connection);
-    const struct kafka_tcp_flow *server = kafka_tcp_peer(tcp->client);
-    bool is_attempt = tcp->client->syn.frame != 0 && !server->has_origin;
-    if (is_attempt || tcp->is_end_published || kafka_tcp_find_close(tcp).frame == 0) {
-        return;
-    }
-    flow->tcp->is_end_published = true;
-    if (tcp->messages > 0 || kafka_is_related_port(history->tcp, &settings, server->sender.port) ||
-        kafka_brokers_is_known(history->model->brokers, &server->sender)) {
-        kafka_events_publish(history->model, &(struct kafka_event){KAFKA_EVENT_CONNECTION_CLOSED, *now, .tcp = tcp});
-    }
 }

@@ -31,8 +31,4 @@ void kafka_track_request_start(struct kafka_history *history, const struct kafka
 const struct kafka_request_start *kafka_find_request_start(const struct kafka_history *history,
                                                            const struct kafka_frame_time *packet);
 
-/* Publishes the end of a connection. Call after the TCP and TLS trackers have seen a segment. */
-void kafka_track_segment(const struct kafka_history *history, const struct kafka_tcp_flow *flow,
-                         const struct kafka_frame_time *now);
-
 #endif

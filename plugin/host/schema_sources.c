@@ -15,6 +15,7 @@
 #include "host/preferences.h"
 #include "host/process.h"
 #include "host/subdissectors.h"
+#include "host/takeover.h"
 #include "host/tcp_hook.h"
 
 #define MAX_BODY_SIZE (32U << 20)
@@ -99,6 +100,11 @@ static bool has_earlier_message(packet_info *pinfo, http_req_res_t *last)
     return earlier != NULL && earlier != last;
 }
 
+static bool is_registry_uri(const char *uri)
+{
+    return uri != NULL && kafka_registry_is_uri(uri);
+}
+
 /* No subdissector sees a request without a body, so this looks at what HTTP left behind. */
 static void track_requests(packet_info *pinfo)
 {
@@ -111,6 +117,10 @@ static void track_requests(packet_info *pinfo)
         connection->is_pipelined |= (previous != NULL && previous != exchange && previous->res_framenum == 0) ||
                                     has_earlier_message(pinfo, exchange);
         connection->latest = exchange;
+        /* Pairing the response needs the state of both flows. */
+        if (is_registry_uri(kafka_http_latest(http)->request_uri)) {
+            kafka_tcp_hook_resume(pinfo, KAFKA_RESUME_CONNECTION);
+        }
     }
 }
 
@@ -131,11 +141,6 @@ static bool pair_response(struct http_connection *connection, const packet_info 
     return gap >= client->acknowledged - 1; /* a FIN counts as one byte */
 }
 
-static bool is_registry_uri(const char *uri)
-{
-    return uri != NULL && kafka_registry_is_uri(uri);
-}
-
 static void track_body(tvbuff_t *tvb, packet_info *pinfo, bool has_registry_type)
 {
     const http_conv_t *http = find_http(pinfo);
@@ -148,6 +153,9 @@ static void track_body(tvbuff_t *tvb, packet_info *pinfo, bool has_registry_type
     struct http_connection *connection = get_connection(http);
     char *request = g_steal_pointer(&connection->request);
 
+    if (has_registry_type || is_registry_uri(uri)) {
+        kafka_tcp_hook_resume(pinfo, KAFKA_RESUME_CONNECTION);
+    }
     if (exchange->res_framenum == pinfo->num) {
         bool is_paired = pair_response(connection, pinfo) && uri != NULL;
         if ((has_registry_type || is_registry_uri(uri)) && kafka_http_latest(http)->response_code / 100 == 2) {
@@ -164,9 +172,14 @@ static void track_body(tvbuff_t *tvb, packet_info *pinfo, bool has_registry_type
     wmem_free(wmem_file_scope(), request);
 }
 
+static bool should_track(const packet_info *pinfo)
+{
+    return !PINFO_FD_VISITED(pinfo) && !kafka_is_inside_record() && kafka_is_enabled();
+}
+
 static int dissect_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (!PINFO_FD_VISITED(pinfo) && !kafka_is_inside_record()) {
+    if (should_track(pinfo)) {
         track_body(tvb, pinfo, false);
     }
     return call_dissector_only(json_handle, tvb, pinfo, tree, data);
@@ -174,7 +187,7 @@ static int dissect_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, voi
 
 static int dissect_registry_json(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
 {
-    if (!PINFO_FD_VISITED(pinfo) && !kafka_is_inside_record()) {
+    if (should_track(pinfo)) {
         track_body(tvb, pinfo, true);
     }
     return call_dissector_only(json_handle, tvb, pinfo, tree, data);

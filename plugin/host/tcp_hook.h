@@ -11,6 +11,7 @@
 
 #include "history/history.h"
 #include "history/coverage.h"
+#include "net/deferred/deferred.h"
 
 typedef void kafka_tls_failure_cb(packet_info *pinfo, const struct kafka_tls_failure *failure);
 
@@ -23,7 +24,7 @@ typedef void kafka_first_payload_cb(packet_info *pinfo, const struct kafka_tcp_f
 /* Sets the function to call in the first pass before TCP dissects a connection's first payload, unless in a SYN. */
 void kafka_tcp_hook_on_first_payload(kafka_first_payload_cb *callback);
 
-/* Sets the function to call in the first pass after TCP and its subdissectors have seen a segment. */
+/* Sets the function to call in the first pass after TCP and its subdissectors have seen a segment with data. */
 void kafka_tcp_hook_on_dissected(void (*callback)(packet_info *pinfo));
 
 /* Sets the function to call in every pass when a segment is finished, even by an exception. It must not throw. */
@@ -31,7 +32,10 @@ void kafka_tcp_hook_on_finished(void (*callback)(packet_info *pinfo));
 
 typedef void kafka_segment_cb(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree);
 
-/* Sets the function that receives, in every pass, each payload that TCP did not pass to the plugin. */
+/*
+ * Sets the function that receives, in every pass, each payload that TCP did not pass to the plugin. If the connection
+ * is not tracked, the first pass calls it only if kafka_tcp_hook_follows_gap().
+ */
 void kafka_tcp_hook_on_withheld(kafka_segment_cb *callback);
 
 /* Records whether the plugin has read the current payload. If not, the payload is handled as withheld. */
@@ -52,11 +56,20 @@ bool kafka_tcp_hook_payload_end(const packet_info *pinfo, uint32_t *sequence);
 /* Sets the function that may add to the tree of any segment, even an empty one. It is called last, in every pass. */
 void kafka_tcp_hook_on_annotate(kafka_segment_cb *callback);
 
-/* Tracks segments in `history` until the capture is closed or reset. */
+/* Tracks segments in `history` until the capture is closed or reset. With Kafka disabled, the hook does nothing. */
 void kafka_tcp_hook_begin(struct kafka_history *history);
 
-/* Returns the flow of the segment being dissected. NULL in later passes and for packets without a TCP header. */
+/*
+ * Returns the flow of the segment being dissected. NULL in later passes, for packets without a TCP header, and if the
+ * connection is not tracked (net/deferred/deferred.h).
+ */
 struct kafka_tcp_flow *kafka_tcp_hook_flow(const packet_info *pinfo);
+
+/* Makes the connection of the segment being dissected a tracked one, unless it is already or this is a later pass. */
+void kafka_tcp_hook_resume(const packet_info *pinfo, enum kafka_resumption extent);
+
+/* Returns whether the connection is not tracked, and the segment follows a gap in the client's first data. */
+bool kafka_tcp_hook_follows_gap(const packet_info *pinfo);
 
 /* Adds the counts for the packets since the capture was opened or reset. */
 void kafka_tcp_hook_add_coverage(struct kafka_coverage *total);

@@ -12,6 +12,7 @@
 #include "host/preferences.h"
 #include "host/takeover.h"
 #include "host/tcp.h"
+#include "net/tls.h"
 
 /* Add a series only after tests/stream/transport/test_tls_order.py has passed with it, including the sweeps. */
 #define IS_TESTED_SERIES                                                                                               \
@@ -225,7 +226,7 @@ static bool is_available(void)
 int kafka_call_tcp(dissector_handle_t tcp, tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data,
                    const struct kafka_history *history, struct kafka_tcp_flow *flow)
 {
-    if (flow == NULL && is_available() && kafka_segment_get_mark(pinfo, KAFKA_MARK_ORDERED) != NULL) {
+    if (pinfo->fd->visited && kafka_segment_get_mark(pinfo, KAFKA_MARK_ORDERED) != NULL && is_available()) {
         return call_in_order(tcp, tvb, pinfo, tree, data);
     }
     if (flow == NULL || flow->tls.order.frame != pinfo->num || !is_available()) {
@@ -235,21 +236,16 @@ int kafka_call_tcp(dissector_handle_t tcp, tvbuff_t *tvb, packet_info *pinfo, pr
     bool is_wanted = !order->is_abandoned && flow->syn.frame != pinfo->num &&
                      (flow->tcp->is_decrypted || may_be_opening(history, flow->tcp, pinfo));
     conversation_t *conversation = is_wanted ? prepare(tvb, pinfo, flow, order->start) : NULL;
-    int64_t contiguous = kafka_ranges_next_gap(&flow->captured, MAX(order->contiguous, flow->sent.start));
 
-    if (conversation != NULL && (precedes_hello(flow) || order->delivered < order->contiguous)) {
-        install_gate(conversation, pinfo, flow);
-    } else if (contiguous > order->contiguous) {
-        order->delivered = contiguous;
-        order->overdue.frame = 0;
-    }
-    order->contiguous = contiguous;
-    order->end = MAX(order->end, flow->segment_end);
-    order->is_on = conversation != NULL;
     if (conversation == NULL) {
-        order->unordered_end = order->end;
+        kafka_tls_track_order(flow, KAFKA_TLS_UNORDERED);
         return call_dissector_only(tcp, tvb, pinfo, tree, data);
     }
+    bool needs_gate = precedes_hello(flow) || order->delivered < order->contiguous;
+    if (needs_gate) {
+        install_gate(conversation, pinfo, flow);
+    }
+    kafka_tls_track_order(flow, needs_gate ? KAFKA_TLS_GATED : KAFKA_TLS_ORDERED);
     kafka_segment_set_mark(pinfo, KAFKA_MARK_ORDERED, flow);
     int consumed = call_in_order(tcp, tvb, pinfo, tree, data);
     if (!flow->tcp->is_decrypted) {

@@ -14,6 +14,7 @@
 #include "model/clusters.h"
 #include "model/dns.h"
 #include "net/connections.h"
+#include "net/deferred/deferred.h"
 #include "net/track/sources.h"
 
 /* What a fact is about. Each comment gives the text and the number of its key. */
@@ -47,6 +48,7 @@ struct fact {
 
 struct kafka_brokers {
     wmem_allocator_t *scope;
+    struct kafka_deferred *deferred;
     wmem_map_t *facts;     /* struct key → struct fact */
     wmem_map_t *endpoints; /* set of struct kafka_endpoint */
     uint32_t generation;   /* incremented when a fact changes */
@@ -67,10 +69,15 @@ static gboolean keys_equal(const void *one, const void *other)
     return a->subject == b->subject && a->text == b->text && a->number == b->number;
 }
 
-struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope)
+struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope, struct kafka_deferred *deferred)
 {
-    const struct kafka_brokers brokers = {scope, wmem_map_new(scope, hash_key, keys_equal),
-                                          wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal), 1};
+    const struct kafka_brokers brokers = {
+        .scope = scope,
+        .deferred = deferred,
+        .facts = wmem_map_new(scope, hash_key, keys_equal),
+        .endpoints = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal),
+        .generation = 1,
+    };
 
     return wmem_memdup(scope, &brokers, sizeof brokers);
 }
@@ -225,6 +232,7 @@ void kafka_brokers_add_endpoint(struct kafka_brokers *brokers, const struct kafk
 {
     if (at->length > 0 && !kafka_brokers_is_known(brokers, at)) {
         wmem_map_insert(brokers->endpoints, wmem_memdup(brokers->scope, at, sizeof *at), NULL);
+        kafka_deferred_follow_port(brokers->deferred, at->port);
     }
 }
 
@@ -243,6 +251,7 @@ struct kafka_hostname *kafka_brokers_advertise(const struct kafka_model *model, 
     const struct host parsed = parse_host(model, host, port);
     record(model, (struct key){NODE_ID, NULL, (uint64_t)node.id}, node, NULL, frame);
     if (parsed.name != NULL) {
+        kafka_deferred_follow_port(model->brokers->deferred, (uint16_t)port);
         record(model, (struct key){ADVERTISED, parsed.name, (uint16_t)port}, node, NULL, frame);
         record(model, (struct key){ADVERTISED, parsed.name, 0}, node, NULL, frame);
         record(model, (struct key){ADVERTISED, NULL, (uint16_t)port}, node, NULL, frame);

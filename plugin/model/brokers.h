@@ -12,6 +12,7 @@
 #include "model/model.h"
 #include "net/endpoint.h"
 
+struct kafka_deferred;
 struct kafka_tcp_flow;
 
 /* The rules, strongest first. history/cluster/evidence.h finds those that depend on a request. */
@@ -64,7 +65,8 @@ struct kafka_broker_peer {
 };
 
 /* Allocates empty state that lives as long as `scope`. */
-struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope);
+/* Allocates an empty set that lives as long as `scope`. The port of each broker will be followed in `deferred`. */
+struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope, struct kafka_deferred *deferred);
 
 /* Returns an advertised host and port in the form of kafka_broker.listener, or NULL if either is invalid. */
 const char *kafka_listener_name(const struct kafka_model *model, struct kafka_name host, int32_t port);

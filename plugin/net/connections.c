@@ -6,29 +6,13 @@
 /* A longer silence counts as a pause of the capture, because consumers send heartbeats more often by default. */
 #define MAX_CAPTURE_PAUSE (6000 * KAFKA_MILLISECOND)
 
-/* Hashes an array of two endpoints, regardless of their order. */
-static unsigned hash_key(const void *key)
-{
-    const struct kafka_endpoint *ends = key;
-
-    return kafka_endpoint_hash(&ends[0]) + kafka_endpoint_hash(&ends[1]);
-}
-
-static gboolean is_same_key(const void *first, const void *second)
-{
-    const struct kafka_endpoint *a = first;
-    const struct kafka_endpoint *b = second;
-
-    return (kafka_endpoints_equal(&a[0], &b[0]) && kafka_endpoints_equal(&a[1], &b[1])) ||
-           (kafka_endpoints_equal(&a[0], &b[1]) && kafka_endpoints_equal(&a[1], &b[0]));
-}
-
 struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
 {
     struct kafka_tcp_connections *all = wmem_new0(scope, struct kafka_tcp_connections);
 
     all->scope = scope;
-    all->by_endpoints = wmem_map_new(scope, hash_key, is_same_key);
+    all->by_endpoints = wmem_map_new(scope, kafka_endpoint_pair_hash, kafka_endpoint_pairs_equal);
+    all->by_first_frame = wmem_tree_new(scope);
     all->sources = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
     all->name_uses = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     all->sightings = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Each captured version of a translated connection is a leg. The SYN and the first MAX_SIGHTINGS segments of each flow
- * are stored by their sequence and acknowledgment numbers. A segment of another connection with the same numbers links
- * the two if it has the same TCP timestamp and is within MAX_DELAY. Without timestamps, it must have the same first
- * COMPARED_BYTES, be within MAX_FORWARDING_DELAY, and precede the reply. Connections from different ports of one client
- * address are not linked.
+ * Each captured version of a translated connection is a leg. The SYN and the first KAFKA_MAX_SIGHTINGS segments of each
+ * flow are stored by their sequence and acknowledgment numbers. A segment of another connection with the same numbers
+ * links the two if it has the same TCP timestamp and is within MAX_DELAY. Without timestamps, it must have the same
+ * first KAFKA_COMPARED_BYTES, be within MAX_FORWARDING_DELAY, and precede the reply. Connections from different ports
+ * of one client address are not linked.
  *
  * The original is the leg that sees the client's segments first. If the legs were linked by a server's segment, the
  * choice is provisional, and the client's next data may reverse it.
@@ -14,9 +14,6 @@
 #include "containers/hash.h"
 #include "wire/cursor.h"
 
-/* Segments to store for each flow. The first few suffice, because all legs appear at about the same time. */
-#define MAX_SIGHTINGS 4
-
 /*
  * Maximum time between two copies of a segment. With a TCP timestamp, it allows for the offset between two hosts'
  * clocks; otherwise only for forwarding.
@@ -24,26 +21,42 @@
 #define MAX_DELAY            (50 * KAFKA_MILLISECOND)
 #define MAX_FORWARDING_DELAY (KAFKA_MILLISECOND / 2)
 
-#define COMPARED_BYTES 64
-
 /* The latest segment with a given sequence and acknowledgment number. */
-struct sighting {
-    int64_t numbers;
-    uint64_t content; /* its timestamp, or else a fingerprint of its flags and payload */
-    bool has_timestamp;
-    struct kafka_frame_time at;
+struct stored {
+    struct kafka_sighting sighting;
     struct kafka_tcp_flow *flow;
 };
 
-static void read_content(struct sighting *sighting, const struct kafka_tcp_segment *segment)
+struct kafka_sighting kafka_sighting_of(const struct kafka_tcp_segment *segment)
 {
-    sighting->has_timestamp = segment->has_timestamp;
-    if (segment->has_timestamp) {
-        sighting->content = segment->timestamp;
-    } else {
-        sighting->content = kafka_fingerprint(segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_FIN), segment->payload,
-                                              MIN(segment->captured, COMPARED_BYTES));
+    uint64_t content = segment->timestamp;
+
+    if (!segment->has_timestamp) {
+        content = kafka_fingerprint(segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_FIN), segment->payload,
+                                    MIN(segment->captured, KAFKA_COMPARED_BYTES));
     }
+    return (struct kafka_sighting){kafka_sighting_numbers(segment), content, segment->has_timestamp, segment->at};
+}
+
+bool kafka_sighting_matches(const struct kafka_sighting *sighting, const struct kafka_tcp_segment *segment)
+{
+    /* Do not match an RST, because its sequence numbers may be zero. */
+    if (sighting->numbers != kafka_sighting_numbers(segment) || (segment->flags & KAFKA_TCP_RST) != 0) {
+        return false;
+    }
+    if (sighting->has_timestamp != segment->has_timestamp || sighting->content != kafka_sighting_of(segment).content) {
+        return false;
+    }
+    int64_t delay = ABS(kafka_time_between(&sighting->at.time, &segment->at.time));
+    return delay <= (segment->has_timestamp ? MAX_DELAY : MAX_FORWARDING_DELAY);
+}
+
+bool kafka_copies_has_sighting(const struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+{
+    int64_t numbers = kafka_sighting_numbers(segment);
+    const struct stored *stored = wmem_map_lookup(all->sightings, &numbers);
+
+    return stored != NULL && kafka_sighting_matches(&stored->sighting, segment);
 }
 
 struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg)
@@ -69,22 +82,20 @@ static bool is_client(const struct kafka_tcp_flow *one, const struct kafka_tcp_f
                             MAX(kafka_tcp_peer(one)->sender.port, kafka_tcp_peer(other)->sender.port);
 }
 
-/* Returns whether two sightings are one segment. Stricter without timestamps, because bytes may match by chance. */
-static bool is_same_segment(const struct sighting *first, const struct sighting *second)
+/* Returns whether a segment of `flow` was seen before. Stricter without timestamps, because bytes may match by chance.
+ */
+static bool is_same_segment(const struct stored *first, const struct kafka_tcp_flow *flow,
+                            const struct kafka_tcp_segment *segment)
 {
     const struct kafka_tcp_flow *receiver = kafka_tcp_peer(first->flow);
-    int64_t delay = ABS(kafka_time_between(&first->at.time, &second->at.time));
 
-    if (first->content != second->content || first->has_timestamp != second->has_timestamp) {
+    if (!kafka_sighting_matches(&first->sighting, segment)) {
         return false;
     }
-    if (first->has_timestamp) {
-        return delay <= MAX_DELAY;
-    }
-    bool is_answered = MAX(receiver->last.frame, receiver->rst.frame) > first->at.frame;
+    bool is_answered = MAX(receiver->last.frame, receiver->rst.frame) > first->sighting.at.frame;
     bool has_own_handshake =
-        first->flow->syn.frame != 0 && second->flow->syn.frame != 0 && second->flow->syn.frame != second->at.frame;
-    return delay <= MAX_FORWARDING_DELAY && !is_answered && !has_own_handshake;
+        first->flow->syn.frame != 0 && flow->syn.frame != 0 && flow->syn.frame != segment->at.frame;
+    return segment->has_timestamp || (!is_answered && !has_own_handshake);
 }
 
 /* Makes the connection of `client` a copy of that of `original`. Both are client flows, and neither is a copy yet. */
@@ -176,12 +187,10 @@ static void link_legs(struct kafka_tcp_flow *first, struct kafka_tcp_flow *secon
 void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_connections *all = flow->tcp->all;
-    struct sighting now = {(int64_t)((uint64_t)segment->sequence << 32 | segment->acknowledgment), .at = segment->at,
-                           .flow = flow};
-    /* Do not match an RST, because its sequence numbers may be zero. */
+    int64_t numbers = kafka_sighting_numbers(segment);
     bool is_usable = (segment->flags & KAFKA_TCP_RST) == 0 && flow->leg.original == NULL;
-    bool is_early = flow->leg.sightings < MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
-    struct sighting *earlier = is_usable ? wmem_map_lookup(all->sightings, &now.numbers) : NULL;
+    bool is_early = flow->leg.sightings < KAFKA_MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
+    struct stored *earlier = is_usable ? wmem_map_lookup(all->sightings, &numbers) : NULL;
 
     if (flow->leg.original != NULL && (segment->flags & KAFKA_TCP_RST) == 0) {
         track_copy(flow, segment);
@@ -189,15 +198,15 @@ void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     if (!is_usable || (earlier == NULL && !is_early)) {
         return;
     }
-    read_content(&now, segment);
+    const struct stored now = {kafka_sighting_of(segment), flow};
     if (earlier == NULL) {
         earlier = wmem_memdup(all->scope, &now, sizeof now);
-        wmem_map_insert(all->sightings, &earlier->numbers, earlier);
+        wmem_map_insert(all->sightings, &earlier->sighting.numbers, earlier);
         flow->leg.sightings++;
         return;
     }
     struct kafka_tcp_flow *first = kafka_tcp_original(earlier->flow);
-    if (first->tcp != flow->tcp && is_same_segment(earlier, &now)) {
+    if (first->tcp != flow->tcp && is_same_segment(earlier, flow, segment)) {
         link_legs(first, flow);
     }
     if (is_early && flow->leg.original == NULL) {

@@ -30,6 +30,22 @@ gboolean kafka_endpoints_equal(const void *one, const void *other)
     return a->port == b->port && kafka_addresses_equal(a, b);
 }
 
+unsigned kafka_endpoint_pair_hash(const void *key)
+{
+    const struct kafka_endpoint *ends = key;
+
+    return kafka_endpoint_hash(&ends[0]) + kafka_endpoint_hash(&ends[1]);
+}
+
+gboolean kafka_endpoint_pairs_equal(const void *one, const void *other)
+{
+    const struct kafka_endpoint *a = one;
+    const struct kafka_endpoint *b = other;
+
+    return (kafka_endpoints_equal(&a[0], &b[0]) && kafka_endpoints_equal(&a[1], &b[1])) ||
+           (kafka_endpoints_equal(&a[0], &b[1]) && kafka_endpoints_equal(&a[1], &b[0]));
+}
+
 bool kafka_endpoint_is_loopback(const struct kafka_endpoint *endpoint)
 {
     static const struct kafka_endpoint ipv6 = {.address[15] = 1, .length = 16};

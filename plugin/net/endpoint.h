@@ -19,6 +19,10 @@ struct kafka_endpoint {
 unsigned kafka_endpoint_hash(const void *key);
 gboolean kafka_endpoints_equal(const void *one, const void *other);
 
+/* Likewise, for an array of two endpoints in either order. */
+unsigned kafka_endpoint_pair_hash(const void *key);
+gboolean kafka_endpoint_pairs_equal(const void *one, const void *other);
+
 /* Compares the addresses, ignoring the ports. Two unknown addresses are equal. */
 bool kafka_addresses_equal(const struct kafka_endpoint *one, const struct kafka_endpoint *other);
 

@@ -3,8 +3,8 @@
 #ifndef KAFKA_NET_SEGMENT_H
 #define KAFKA_NET_SEGMENT_H
 
-#include "net/endpoint.h"
-#include "net/time.h"
+#include "net/icmp.h"
+#include "wire/tls.h"
 
 #define KAFKA_TCP_HEADER_SIZE 20 /* without options */
 
@@ -26,14 +26,23 @@ struct kafka_tcp_segment {
     bool has_timestamp;
     bool has_window_scale;
     bool has_truncated_options;
+
+    /* What else the capture shows about it. */
+    bool is_truncated_upstream; /* before it was captured */
+    bool is_decrypted;          /* Wireshark decrypted a TLS record that it completes */
+    bool has_alert;
+    uint8_t alert[KAFKA_TLS_ALERT_SIZE];      /* the first decrypted record of this size */
+    const struct kafka_icmp *error;           /* the ICMP error that quotes it, or NULL */
+    const struct kafka_dns_query *dns_answer; /* of a client's SYN: from kafka_dns_find_answer(), or NULL */
 };
 
 /* Sets the members that come from TCP options, of which `size` bytes were captured. */
 void kafka_tcp_read_options(struct kafka_tcp_segment *segment, const uint8_t *options, uint32_t size);
 
 /*
- * Sets all members except `at` and the addresses. `bytes` has the first `captured` bytes of a segment of `length`
- * bytes, and must outlive `segment`. Returns false if the header (RFC 9293, section 3.1) is truncated or invalid.
+ * Sets the members that come from the header and the payload. `bytes` has the first `captured` bytes of a segment of
+ * `length` bytes, and must outlive `segment`. Returns false if the header (RFC 9293, section 3.1) is truncated or
+ * invalid.
  */
 bool kafka_tcp_read_segment(struct kafka_tcp_segment *segment, const uint8_t *bytes, uint32_t captured,
                             uint32_t length);

@@ -16,7 +16,6 @@
 #include "net/turns.h"
 #include "wire/proxy.h"
 
-enum { CLIENT_HELLO = 1, SERVER_HELLO = 2 };
 enum { LEVEL_WARNING = 1, LEVEL_FATAL = 2 };
 enum { CLOSE_NOTIFY = 0, USER_CANCELED = 90 };
 
@@ -111,9 +110,9 @@ static void track_alert(struct kafka_tls_flow *tls, const struct kafka_frame_tim
     }
     tls->alert = *now;
     tls->alert_code = -1;
-    tls->is_alert_inferred = tls->head[0] == KAFKA_TLS_DATA;
-    if (kafka_tls_record_length(tls->head) == KAFKA_TLS_ALERT_SIZE) {
-        read_alert(tls, tls->head + KAFKA_TLS_HEADER_SIZE);
+    tls->is_alert_inferred = tls->head.bytes[0] == KAFKA_TLS_DATA;
+    if (kafka_tls_record_length(tls->head.bytes) == KAFKA_TLS_ALERT_SIZE) {
+        read_alert(tls, tls->head.bytes + KAFKA_TLS_HEADER_SIZE);
     }
 }
 
@@ -121,11 +120,11 @@ static void track_encrypted(struct kafka_tcp_flow *flow, const struct kafka_fram
 {
     struct kafka_tls_flow *tls = &flow->tls;
     const struct kafka_tls_flow *peer = &kafka_tcp_peer(flow)->tls;
-    uint16_t length = kafka_tls_record_length(tls->head);
+    uint16_t length = kafka_tls_record_length(tls->head.bytes);
     bool lacks_certificate = tls->finished.frame == 0 && (length == FINISHED_LENGTH || length == LONG_FINISHED_LENGTH ||
                                                           length == PADDED_LONG_FINISHED_LENGTH);
 
-    tls->is_in_data = tls->head[0] == KAFKA_TLS_DATA;
+    tls->is_in_data = tls->head.bytes[0] == KAFKA_TLS_DATA;
     if (tls->finished.frame == 0) {
         tls->finished = *now;
         tls->has_legacy_finished = !tls->is_in_data;
@@ -141,9 +140,9 @@ static void track_encrypted(struct kafka_tcp_flow *flow, const struct kafka_fram
 static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
 {
     struct kafka_tls_flow *tls = &flow->tls;
-    const uint8_t *body = tls->head + KAFKA_TLS_HEADER_SIZE;
-    uint8_t type = tls->head[0];
-    uint32_t length = kafka_tls_record_length(tls->head);
+    const uint8_t *body = tls->head.bytes + KAFKA_TLS_HEADER_SIZE;
+    uint8_t type = tls->head.bytes[0];
+    uint32_t length = kafka_tls_record_length(tls->head.bytes);
 
     if (type == KAFKA_TLS_ALERT || (type == KAFKA_TLS_DATA && !tls->has_legacy_finished &&
                                     (length == ALERT_LENGTH || length == PADDED_ALERT_LENGTH))) {
@@ -153,11 +152,11 @@ static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_t
     tls->alert.frame = 0;
     /* Recognize a hello. After a Hello Retry Request, one follows Change Cipher Spec; identify it by its length. */
     if (type == KAFKA_TLS_HANDSHAKE && length >= 4 &&
-        body[0] == (flow == flow->tcp->client ? CLIENT_HELLO : SERVER_HELLO) &&
+        body[0] == (flow == flow->tcp->client ? KAFKA_TLS_CLIENT_HELLO : KAFKA_TLS_SERVER_HELLO) &&
         (!tls->has_changed_cipher || (kafka_load32(body) & 0xffffff) == length - 4)) {
-        if (!tls->has_hello && body[0] == CLIENT_HELLO && length > 4) {
+        if (!tls->has_hello && body[0] == KAFKA_TLS_CLIENT_HELLO && length > 4) {
             tls->hello = wmem_new0(flow->tcp->all->scope, struct kafka_tls_hello);
-            tls->hello->missing.start = tls->next + tls->head_size;
+            tls->hello->missing.start = tls->next + tls->head.size;
             tls->hello->missing.end = tls->next + KAFKA_TLS_HEADER_SIZE + length;
             tls->hello->length = kafka_load32(body) & 0xffffff;
         }
@@ -169,19 +168,14 @@ static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_t
     tls->has_changed_cipher |= type == KAFKA_TLS_CHANGE_CIPHER;
 }
 
-static bool has_head(const struct kafka_tls_flow *tls)
-{
-    return tls->head_size == sizeof tls->head ||
-           tls->head_size == KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(tls->head);
-}
-
 static bool starts_with_hello(const struct kafka_tcp_segment *segment)
 {
     const uint8_t *bytes = segment->payload;
 
     return segment->captured > KAFKA_TLS_HEADER_SIZE && kafka_is_tls_record(bytes, segment->captured) &&
            bytes[0] == KAFKA_TLS_HANDSHAKE &&
-           (bytes[KAFKA_TLS_HEADER_SIZE] == CLIENT_HELLO || bytes[KAFKA_TLS_HEADER_SIZE] == SERVER_HELLO);
+           (bytes[KAFKA_TLS_HEADER_SIZE] == KAFKA_TLS_CLIENT_HELLO ||
+            bytes[KAFKA_TLS_HEADER_SIZE] == KAFKA_TLS_SERVER_HELLO);
 }
 
 /* Sets the TLS version if the hello at the start of the segment is the server's. */
@@ -190,7 +184,7 @@ static void read_version(struct kafka_tcp *tcp, const struct kafka_tcp_segment *
     const uint8_t *hello = segment->payload + KAFKA_TLS_HEADER_SIZE;
     size_t size = MIN(segment->captured - KAFKA_TLS_HEADER_SIZE, kafka_tls_record_length(segment->payload));
 
-    if (size > 4 && hello[0] == SERVER_HELLO) {
+    if (size > 4 && hello[0] == KAFKA_TLS_SERVER_HELLO) {
         size_t length = kafka_load32(hello) & 0xffffff;
         tcp->tls_version = kafka_tls_read_version((struct kafka_cursor){hello + 4, 0, length, MIN(size - 4, length)});
     }
@@ -209,12 +203,12 @@ static void read_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
     read_hello(flow, segment, start);
     tls->has_skipped |= kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->sent.start, start});
     /* After a loss, try the start of each segment, where every write by the application puts a record. */
-    if (tls->next + tls->head_size < start) {
+    if (tls->next + tls->head.size < start) {
         tls->next = start;
-        tls->head_size = 0;
+        tls->head.size = 0;
     }
     while (tls->next <= start + segment->length) {
-        int64_t position = tls->next + tls->head_size - start;
+        int64_t position = tls->next + tls->head.size - start;
         if (tls->is_in_data) {
             tls->is_in_data = false;
             tls->data_frame = segment->at.frame;
@@ -225,16 +219,14 @@ static void read_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
         if (position >= segment->captured) {
             return;
         }
-        tls->head[tls->head_size++] = segment->payload[position];
-        if (!kafka_may_begin_tls_record(tls->head, tls->head_size)) {
-            tls->head_size = 0;
+        if (!kafka_tls_head_add(&tls->head, segment->payload[position])) {
             return;
         }
-        if (has_head(tls)) {
+        if (kafka_tls_head_is_complete(&tls->head)) {
             track_record(flow, &segment->at);
             read_hello(flow, segment, start);
-            tls->next += KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(tls->head);
-            tls->head_size = 0;
+            tls->next += KAFKA_TLS_HEADER_SIZE + kafka_tls_record_length(tls->head.bytes);
+            tls->head.size = 0;
         }
     }
 }
@@ -381,18 +373,35 @@ static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_f
     wmem_map_insert(tcp->all->tls_failures, GUINT_TO_POINTER(now->frame), tcp->tls_failure);
 }
 
-void kafka_tls_end_segment(struct kafka_tcp_flow *flow, const struct kafka_frame_time *now, bool is_decrypted,
-                           const uint8_t *alert)
+void kafka_tls_track_order(struct kafka_tcp_flow *flow, enum kafka_tls_ordering ordering)
+{
+    struct kafka_tls_order *order = &flow->tls.order;
+    int64_t contiguous = kafka_ranges_next_gap(&flow->captured, MAX(order->contiguous, flow->sent.start));
+
+    if (ordering != KAFKA_TLS_GATED && contiguous > order->contiguous) {
+        order->delivered = contiguous;
+        order->overdue.frame = 0;
+    }
+    order->contiguous = contiguous;
+    order->end = MAX(order->end, flow->segment_end);
+    order->is_on = ordering != KAFKA_TLS_UNORDERED;
+    if (!order->is_on) {
+        order->unordered_end = order->end;
+    }
+}
+
+void kafka_tls_end_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tls_flow *tls = &flow->tls;
     const struct kafka_tcp *tcp = flow->tcp;
+    const struct kafka_frame_time *now = &segment->at;
 
-    if (is_decrypted) {
+    if (segment->is_decrypted && tcp->has_tls_handshake) {
         tls->undecrypted_frame = 0;
         /* Read an encrypted alert once its record is complete, because that is when Wireshark decrypts it. */
         if (tls->alert.frame != 0 && tls->alert_code < 0 && tls->next <= flow->reached) {
             tls->alert = *now;
-            read_alert(tls, alert);
+            read_alert(tls, segment->has_alert ? segment->alert : NULL);
         }
     } else if (tls->data_frame == now->frame) {
         tls->undecrypted_frame = now->frame;

@@ -39,13 +39,12 @@ struct kafka_tls_flow {
     uint32_t undecrypted_frame; /* `data_frame`, or 0 if anything was decrypted in or after that frame */
     struct kafka_tls_order order;
 
-    struct kafka_tls_held *held;             /* handshake segments after a gap, in stream order; or NULL */
-    struct kafka_tls_hello *hello;           /* the Client Hello until its server name has been read; or NULL */
-    bool has_skipped;                        /* a segment was read although earlier bytes were missing */
-    int64_t next;                            /* stream offset of the next record */
-    uint8_t head[KAFKA_TLS_HEADER_SIZE + 4]; /* its header and that of a handshake message */
-    uint8_t head_size;
-    bool is_in_data; /* the record before `next` is an incomplete data record */
+    struct kafka_tls_held *held;   /* handshake segments after a gap, in stream order; or NULL */
+    struct kafka_tls_hello *hello; /* the Client Hello until its server name has been read; or NULL */
+    bool has_skipped;              /* a segment was read although earlier bytes were missing */
+    int64_t next;                  /* stream offset of the next record */
+    struct kafka_tls_head head;    /* of that record, as far as it has been read */
+    bool is_in_data;               /* the record before `next` is an incomplete data record */
 };
 
 enum kafka_tls_failure_kind {

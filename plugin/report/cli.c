@@ -145,7 +145,7 @@ static void on_cleanup(void)
 
     /* tshark discards an empty session when a live capture starts. Frames are counted only for tables. */
     if (history == NULL ||
-        (period.frame_count == 0 && history->tcp->newest == NULL && history->coverage->messages == 0)) {
+        (period.frame_count == 0 && !history->tcp->has_segments && history->coverage->messages == 0)) {
         return;
     }
     kafka_progress_end();

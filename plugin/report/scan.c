@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "report/scan.h"
 
+#include "containers/scope.h"
 #include "history/fetch/internal_topics.h"
 #include "host/preferences.h"
 #include "host/tree.h"

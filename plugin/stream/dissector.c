@@ -151,6 +151,7 @@ static int dissect_payload(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
     if (pinfo->flags.in_error_pkt) {
         return (int)tvb_captured_length(tvb);
     }
+    kafka_tcp_hook_resume(pinfo, KAFKA_RESUME_PORT);
     /* Fast path: a length below 16 MiB starts with a zero byte, which PROXY headers and TLS records never do. */
     if (tvb_captured_length(tvb) > 0 && *tvb_get_ptr(tvb, 0, 1) == 0) {
         return dissect(tvb, pinfo, tree, data);
@@ -213,6 +214,7 @@ int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     if (kafka_is_inside_record()) {
         return call_data_dissector(tvb, pinfo, tree);
     }
+    kafka_tcp_hook_resume(pinfo, KAFKA_RESUME_PORT);
     int consumed = dissect(tvb, pinfo, tree, NULL);
     if (consumed > 0) {
         kafka_export_claim_decrypted(pinfo);

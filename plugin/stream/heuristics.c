@@ -36,6 +36,9 @@
 
 #define MAX_HELD_BYTES 65536 /* exceeds TCP's initial window */
 
+/* Key of conversation data. As in view/packet.c, it is a field's ID, which never collides with a protocol's. */
+#define FIRST_TLS_FRAME_KEY hf_kafka_correlation_id
+
 static heur_dissector_t smpp_heuristic;
 static heur_dissector_t dcerpc_heuristic;
 static heur_dissector_t lbmsrs_heuristic;
@@ -74,6 +77,7 @@ static bool claim_by_request(tvbuff_t *tvb, packet_info *pinfo)
     if (kafka_options().use_builtin || is_quoted || !is_certain_request(tvb, kafka_proxy_header_size(tvb))) {
         return false;
     }
+    kafka_tcp_hook_resume(pinfo, KAFKA_RESUME_PORT);
     /*
      * With conversation_set_dissector(), later passes would deliver earlier frames that were not buffered. If the
      * built-in PROXY dissector is the caller, it must see this frame again in later passes, so start at the next one.
@@ -102,6 +106,11 @@ static dissector_handle_t select_by_port(const struct kafka_tcp_flow *client)
                        by_client == dissector_get_default_uint_handle("tcp.port", client->sender.port);
 
     return by_server != NULL && (server_wins || by_client == NULL || by_client == tcp_handle) ? by_server : by_client;
+}
+
+bool kafka_heuristics_may_claim(uint16_t server_port)
+{
+    return dissector_get_uint_handle(tcp_ports, server_port) == NULL && kafka_heuristic_is_enabled("kafka_tcp");
 }
 
 bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
@@ -203,12 +212,12 @@ static bool is_lone_length(tvbuff_t *tvb)
 /* Returns whether this is the connection's first packet with decrypted data, and remembers it for later passes. */
 static bool is_first_tls_frame(packet_info *pinfo)
 {
-    struct kafka_connection *connection = kafka_connection_get(pinfo);
+    conversation_t *conversation = kafka_conversation_get(pinfo);
 
-    if (connection->first_tls_frame == 0) {
-        connection->first_tls_frame = pinfo->num;
+    if (conversation_get_proto_data(conversation, FIRST_TLS_FRAME_KEY) == NULL) {
+        conversation_add_proto_data(conversation, FIRST_TLS_FRAME_KEY, GUINT_TO_POINTER(pinfo->num));
     }
-    return connection->first_tls_frame == pinfo->num;
+    return GPOINTER_TO_UINT(conversation_get_proto_data(conversation, FIRST_TLS_FRAME_KEY)) == pinfo->num;
 }
 
 /*
@@ -272,6 +281,7 @@ static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, p
         return true;
     }
     if (is_certain_request(tvb, 0)) {
+        kafka_tcp_hook_resume(pinfo, KAFKA_RESUME_PORT);
         kafka_connection_set_client(kafka_connection_get(pinfo), pinfo, true);
     } else if (is_early_response(tvb, pinfo)) {
         kafka_connection_set_client(kafka_connection_get(pinfo), pinfo, false);

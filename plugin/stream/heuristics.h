@@ -17,4 +17,7 @@ void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)
  */
 bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread);
 
+/* Returns whether the TCP heuristic may see the connections to a port, because no dissector has that port. */
+bool kafka_heuristics_may_claim(uint16_t server_port);
+
 #endif

@@ -6,6 +6,7 @@
 #include <epan/exceptions.h>
 #include <epan/show_exception.h>
 
+#include "containers/scope.h"
 #include "history/violations/violation.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"

@@ -3,7 +3,10 @@
 
 #include <string.h>
 
-enum { VERSION_AND_RANDOM_SIZE = 34, SERVER_NAME_EXTENSION = 0, VERSIONS_EXTENSION = 43, HOST_NAME_TYPE = 0 };
+#include <glib.h>
+
+enum { MESSAGE_HEADER_SIZE = 4, VERSION_AND_RANDOM_SIZE = 34, HOST_NAME_TYPE = 0 };
+enum { SERVER_NAME_EXTENSION = 0, PROTOCOLS_EXTENSION = 16, VERSIONS_EXTENSION = 43 };
 
 /*
  * Skips `skip` bytes and a vector with a length of `width` bytes. Returns a cursor over the contents, which may be
@@ -84,15 +87,49 @@ const char *kafka_tls_read_version(struct kafka_cursor hello)
     return bytes[0] == 3 && bytes[1] <= 4 ? names[bytes[1]] : NULL;
 }
 
+/* Searches the extensions in the body of a Client Hello. */
+static bool find_client_extension(struct kafka_cursor *hello, uint16_t type, struct kafka_cursor *extension,
+                                  enum kafka_status *status)
+{
+    (void)read_vector(hello, VERSION_AND_RANDOM_SIZE, 1, status); /* session ID */
+    (void)read_vector(hello, 0, 2, status);                       /* cipher suites */
+    (void)read_vector(hello, 0, 1, status);                       /* compression methods */
+    return find_extension(hello, 0, type, extension, status);
+}
+
+static bool starts_with(const struct kafka_cursor *bytes, const char *prefix)
+{
+    size_t length = strlen(prefix);
+
+    return kafka_need(bytes, length) == KAFKA_OK && memcmp(bytes->data + bytes->offset, prefix, length) == 0;
+}
+
+bool kafka_tls_offers_http(const uint8_t *bytes, size_t size)
+{
+    const size_t start = KAFKA_TLS_HEADER_SIZE + MESSAGE_HEADER_SIZE;
+    bool is_handshake = size >= start && kafka_is_tls_record(bytes, size) && bytes[0] == KAFKA_TLS_HANDSHAKE;
+
+    if (!is_handshake || bytes[KAFKA_TLS_HEADER_SIZE] != KAFKA_TLS_CLIENT_HELLO) {
+        return false;
+    }
+    size_t length = kafka_load32(bytes + KAFKA_TLS_HEADER_SIZE) & 0xffffff;
+    struct kafka_cursor hello = {bytes + start, 0, length, MIN(size - start, length)};
+    struct kafka_cursor extension;
+    enum kafka_status status = KAFKA_OK;
+    if (!find_client_extension(&hello, PROTOCOLS_EXTENSION, &extension, &status)) {
+        return false;
+    }
+    struct kafka_cursor list = read_vector(&extension, 0, 2, &status);
+    const struct kafka_cursor first = read_vector(&list, 0, 1, &status);
+    return starts_with(&first, "h2") || starts_with(&first, "http/");
+}
+
 enum kafka_status kafka_tls_read_server_name(struct kafka_cursor hello, char name[KAFKA_TLS_NAME_SIZE])
 {
     struct kafka_cursor extension;
     enum kafka_status status = KAFKA_OK;
 
-    (void)read_vector(&hello, VERSION_AND_RANDOM_SIZE, 1, &status); /* session ID */
-    (void)read_vector(&hello, 0, 2, &status);                       /* cipher suites */
-    (void)read_vector(&hello, 0, 1, &status);                       /* compression methods */
-    if (find_extension(&hello, 0, SERVER_NAME_EXTENSION, &extension, &status)) {
+    if (find_client_extension(&hello, SERVER_NAME_EXTENSION, &extension, &status)) {
         return read_host_name(extension, name);
     }
     name[0] = '\0';

@@ -11,11 +11,12 @@
 
 #include "findings/findings.h"
 #include "history/coverage.h"
+#include "history/segments.h"
 #include "history/track.h"
 #include "net/close.h"
 #include "net/copies.h"
+#include "net/deferred/deferred.h"
 #include "net/tls.h"
-#include "net/track/track.h"
 #include "net/tunnel.h"
 
 enum { FROM_SERVER = 1, IPV6 = 2, DECRYPTED = 4, DECODED = 8, SAME_FRAME = 16, ZERO_WINDOW = 32, ICMP = 64, UDP = 128 };
@@ -90,7 +91,7 @@ static void check_flow(const struct capture *capture, const struct kafka_tcp_flo
     REQUIRE(flow->captured.count == 0 || flow->captured.spans[flow->captured.count - 1].end <= flow->sent.end);
     REQUIRE(lost >= 0 && lost <= kafka_period_length(lifetime));
     REQUIRE(closed.frame <= capture->frame && (closed.frame != 0) == (closed.description != NULL));
-    REQUIRE(flow->tls.head_size < sizeof flow->tls.head && flow->waits.long_count <= flow->waits.count);
+    REQUIRE(flow->tls.head.size < sizeof flow->tls.head.bytes && flow->waits.long_count <= flow->waits.count);
     REQUIRE(kafka_tcp_client_score(flow) == -kafka_tcp_client_score(kafka_tcp_peer(flow)));
     REQUIRE(!kafka_tcp_is_delivered(flow, capture->frame));
     for (size_t i = 0; flow->delivery.delays != NULL && i < KAFKA_TCP_DELAY_KINDS; i++) {
@@ -124,38 +125,52 @@ static void check_list(const struct kafka_tcp_flow *flow)
     REQUIRE(is_listed && kafka_tcp_original(kafka_tcp_peer(flow)) == kafka_tcp_peer(original));
 }
 
-static void send_segment(struct kafka_history *history, const struct kafka_tcp_segment *segment, uint8_t mode)
+/* Imitates the dissector finding a message. */
+static void decode(const struct kafka_history *history, struct kafka_tcp_flow *flow,
+                   const struct kafka_tcp_segment *segment)
 {
-    struct kafka_tcp_flow *flow = kafka_tcp_track(history->tcp, segment);
-    bool is_decrypted = (mode & DECRYPTED) != 0;
-    bool has_alert = is_decrypted && segment->captured >= KAFKA_TLS_ALERT_SIZE;
-
-    REQUIRE(kafka_tcp_find(history->tcp, &segment->source, &segment->destination)->tcp == flow->tcp);
-    kafka_copies_track(flow, segment);
-    kafka_tls_track(flow, segment);
-    /* Imitates the dissector finding a message. */
-    if ((mode & DECODED) != 0 && flow->tcp->client != NULL && flow->last_payload.frame == segment->at.frame) {
+    if (flow->tcp->client != NULL && flow->last_payload.frame == segment->at.frame) {
         flow->tcp->messages++;
         kafka_ranges_add(&flow->decoding.decoded, history->scope,
                          (struct kafka_tcp_span){flow->segment_end - segment->length, flow->segment_end});
     }
-    kafka_tls_end_segment(flow, &segment->at, is_decrypted,
-                          has_alert ? segment->payload + segment->captured - KAFKA_TLS_ALERT_SIZE : NULL);
-    kafka_track_segment(history, flow, &segment->at);
-    check_list(flow);
+}
+
+static void send_segment(struct kafka_history *history, struct kafka_tcp_segment *segment, uint8_t mode)
+{
+    struct kafka_tcp_flow *flow = kafka_segments_begin(history, segment);
+
+    REQUIRE(kafka_segments_has_connection(history, &segment->source, &segment->destination, segment->at.frame));
+    if (flow == NULL) {
+        (void)kafka_deferred_follows_gap(history->deferred, segment);
+    }
+    if ((mode & DECODED) != 0) {
+        flow = flow != NULL ? flow : kafka_segments_resume(history, segment, KAFKA_RESUME_PORT);
+        decode(history, flow, segment);
+    }
+    segment->is_decrypted = (mode & DECRYPTED) != 0;
+    segment->has_alert = segment->is_decrypted && segment->captured >= KAFKA_TLS_ALERT_SIZE;
+    if (segment->has_alert) {
+        memcpy(segment->alert, segment->payload + segment->captured - KAFKA_TLS_ALERT_SIZE, KAFKA_TLS_ALERT_SIZE);
+    }
+    kafka_segments_end(history, segment, flow);
+    if (flow != NULL) {
+        REQUIRE(kafka_tcp_find(history->tcp, &segment->source, &segment->destination)->tcp == flow->tcp);
+        check_list(flow);
+    }
 }
 
 /* Sends an error that quotes the segment, whose payload serves as the ICMP header. */
-static void send_error(const struct kafka_history *history, const struct kafka_tcp_segment *segment, bool is_v6)
+static void send_error(struct kafka_history *history, struct kafka_tcp_segment segment, bool is_v6)
 {
-    struct kafka_tcp_flow *flow = kafka_tcp_find(history->tcp, &segment->source, &segment->destination);
-    struct kafka_icmp error = {.sender = segment->destination, .at = segment->at};
+    struct kafka_icmp error = {.sender = segment.destination, .at = segment.at};
 
-    if (segment->captured >= KAFKA_ICMP_HEADER_SIZE) {
-        kafka_icmp_read(&error, segment->payload, is_v6);
+    if (segment.captured >= KAFKA_ICMP_HEADER_SIZE) {
+        kafka_icmp_read(&error, segment.payload, is_v6);
     }
-    if (flow != NULL && error.kind != KAFKA_ICMP_OTHER) {
-        kafka_tcp_track_icmp(flow, segment->sequence, &error);
+    if (error.kind != KAFKA_ICMP_OTHER) {
+        segment.error = &error;
+        (void)kafka_segments_begin(history, &segment);
     }
 }
 
@@ -186,7 +201,7 @@ static void run_step(struct capture *capture, const struct step *step, const uin
     if ((step->mode & UDP) != 0) {
         kafka_tunnel_track(capture->history->tcp, segment.destination.port, payload, step->captured);
     } else if ((step->mode & ICMP) != 0) {
-        send_error(capture->history, &segment, (step->mode & IPV6) != 0);
+        send_error(capture->history, segment, (step->mode & IPV6) != 0);
     } else {
         send_segment(capture->history, &segment, step->mode);
         capture->next[from_server] = segment.sequence + segment.length + ((step->flags & KAFKA_TCP_SYN) != 0);
@@ -211,6 +226,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         step.options_length = (uint8_t)MIN(step.options_length % 41U, size - offset);
         step.captured = (uint8_t)MIN(step.captured, size - offset - step.options_length);
         run_step(&capture, &step, data + offset);
+    }
+    /* Half of the inputs end as if a broker had advertised the port. The others leave journals to be freed. */
+    if (size % 2 == 0) {
+        kafka_deferred_follow_port(history->deferred, 443);
     }
     for (const struct kafka_tcp *tcp = history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         check_flow(&capture, &tcp->flows[0]);

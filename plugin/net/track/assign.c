@@ -5,6 +5,7 @@
  */
 #include "net/track/assign.h"
 
+#include "net/copies.h"
 #include "net/track/sources.h"
 
 /* A sequence number this far from those of a flow exceeds common windows, so reordering does not explain it. */
@@ -91,45 +92,81 @@ static bool is_missing_half(const struct kafka_tcp_flow *flow, const struct kafk
  * connections, as for a sidecar, the client's packets are captured with the translated destination, and the server's
  * with the address that the client used.
  */
-static struct kafka_tcp_flow *find_redirected(const struct kafka_tcp_connections *all,
+static struct kafka_tcp_flow *find_missing_half(const struct kafka_tcp_connections *all,
+                                                const struct kafka_tcp_segment *segment, bool is_from_client)
+{
+    const struct kafka_endpoint *client_end = is_from_client ? &segment->source : &segment->destination;
+    const struct kafka_endpoint *server_end = is_from_client ? &segment->destination : &segment->source;
+    const struct kafka_tcp_source *source = wmem_map_lookup(all->sources, client_end);
+    struct kafka_tcp_flow *client = source != NULL ? source->latest : NULL;
+
+    if (client == NULL || !kafka_endpoints_equal(&client->sender, client_end)) {
+        return NULL;
+    }
+    struct kafka_tcp_flow *server = kafka_tcp_peer(client);
+    struct kafka_tcp_flow *half = is_from_client ? client : server;
+    int score = kafka_tcp_client_score(client);
+    bool is_client = score != 0 ? score > 0 : client->sender.port > server->sender.port;
+    bool has_other_server = !kafka_endpoints_equal(&server->sender, server_end);
+    return is_client && has_other_server && is_missing_half(half, segment) ? half : NULL;
+}
+
+bool kafka_tcp_completes_connection(const struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+{
+    return find_missing_half(all, segment, true) != NULL || find_missing_half(all, segment, false) != NULL;
+}
+
+/* If the segment is the missing half of a redirected connection, records that and returns its flow; otherwise NULL. */
+static struct kafka_tcp_flow *join_redirected(const struct kafka_tcp_connections *all,
                                               const struct kafka_tcp_segment *segment)
 {
-    const struct kafka_endpoint *ends[] = {&segment->source, &segment->destination};
+    struct kafka_tcp_flow *client = find_missing_half(all, segment, true);
 
-    for (size_t i = 0; i < G_N_ELEMENTS(ends); i++) {
-        const struct kafka_tcp_source *source = wmem_map_lookup(all->sources, ends[i]);
-        struct kafka_tcp_flow *client = source != NULL ? source->latest : NULL;
-        if (client == NULL || !kafka_endpoints_equal(&client->sender, ends[i])) {
-            continue;
-        }
-        struct kafka_tcp_flow *server = kafka_tcp_peer(client);
-        int score = kafka_tcp_client_score(client);
-        bool is_client = score != 0 ? score > 0 : client->sender.port > server->sender.port;
-        if (is_client && !kafka_endpoints_equal(&server->sender, ends[1 - i]) &&
-            is_missing_half(i == 0 ? client : server, segment)) {
-            client->tcp->is_redirected = true;
-            client->tcp->translated = i == 0 ? segment->destination : server->sender;
-            if (i == 1) {
-                kafka_sources_set_sender(server, &segment->source);
-            }
-            return i == 0 ? client : server;
-        }
+    if (client != NULL) {
+        client->tcp->is_redirected = true;
+        client->tcp->translated = segment->destination;
+        return client;
     }
-    return NULL;
+    struct kafka_tcp_flow *server = find_missing_half(all, segment, false);
+    if (server != NULL) {
+        server->tcp->is_redirected = true;
+        server->tcp->translated = server->sender;
+        kafka_sources_set_sender(server, &segment->source);
+    }
+    return server;
+}
+
+/* Adds a connection to the list, in the order of the first frames. One that was deferred may precede others. */
+static void insert_in_order(struct kafka_tcp_connections *all, struct kafka_tcp *tcp)
+{
+    /* The keys are inverted, because the tree finds only the next lower one. */
+    uint32_t key = ~tcp->first.frame;
+    const struct kafka_tcp *later = key > 0 ? wmem_tree_lookup32_le(all->by_first_frame, key - 1) : NULL;
+
+    if (later != NULL) {
+        tcp->next = kafka_tcp_original(later->flows)->tcp;
+        tcp->previous = tcp->next->previous;
+        tcp->next->previous = tcp;
+    } else {
+        tcp->previous = all->newest;
+        all->newest = tcp;
+    }
+    if (tcp->previous != NULL) {
+        tcp->previous->next = tcp;
+    }
+    if (wmem_tree_lookup32(all->by_first_frame, key) == NULL) {
+        wmem_tree_insert32(all->by_first_frame, key, tcp);
+    }
 }
 
 static struct kafka_tcp_flow *add_connection(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp *tcp = wmem_new(all->scope, struct kafka_tcp);
 
-    *tcp = (struct kafka_tcp){
-        .all = all, .first = segment->at, .previous = all->newest, .flows = {{.tcp = tcp}, {.tcp = tcp}}};
+    *tcp = (struct kafka_tcp){.all = all, .first = segment->at, .flows = {{.tcp = tcp}, {.tcp = tcp}}};
     kafka_sources_set_sender(&tcp->flows[0], &segment->source);
     kafka_sources_set_sender(&tcp->flows[1], &segment->destination);
-    if (all->newest != NULL) {
-        all->newest->next = tcp;
-    }
-    all->newest = tcp;
+    insert_in_order(all, tcp);
     return &tcp->flows[0];
 }
 
@@ -157,7 +194,7 @@ struct kafka_tcp_flow *kafka_tcp_ensure_flow(struct kafka_tcp_connections *all, 
     const struct kafka_endpoint key[2] = {segment->source, segment->destination};
     struct kafka_tcp_flow *flow = current != NULL ? find_replaced(current->tcp, segment) : NULL;
     if (flow == NULL) {
-        flow = find_redirected(all, segment);
+        flow = join_redirected(all, segment);
     }
     if (flow == NULL) {
         flow = add_connection(all, segment);

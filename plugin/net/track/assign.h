@@ -12,6 +12,9 @@
 struct kafka_tcp_flow *kafka_tcp_ensure_flow(struct kafka_tcp_connections *all,
                                              const struct kafka_tcp_segment *segment);
 
+/* Returns whether a segment with new endpoints is the missing direction of a redirected connection. */
+bool kafka_tcp_completes_connection(const struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment);
+
 /* Returns whether a sequence number is too far from those of the flow for reordering to explain it. */
 bool kafka_tcp_is_distant(const struct kafka_tcp_flow *flow, uint32_t sequence);
 

@@ -15,15 +15,6 @@
 /* Segments of a flow to check for a Kafka request. A client in mid-request usually begins another by then. */
 #define MAX_PROBED_SEGMENTS 8
 
-/* TLS 1.3 disguises alerts and key updates as data records. With Java's padding, they have up to this length. */
-#define MAX_TLS_CONTROL_LENGTH 38
-
-bool kafka_starts_with_tls_data(const struct kafka_tcp_segment *segment)
-{
-    return kafka_is_tls_record(segment->payload, segment->captured) && segment->payload[0] == KAFKA_TLS_DATA &&
-           kafka_tls_record_length(segment->payload) > MAX_TLS_CONTROL_LENGTH;
-}
-
 /* Looks for a TLS record at the start of a segment, where every write by the application puts one. */
 static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
 {
@@ -38,7 +29,7 @@ static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segmen
     if (segment->payload[0] == KAFKA_TLS_HANDSHAKE && !tcp->has_tls_data) {
         tcp->has_tls_handshake = true;
         tcp->client = tcp->client != NULL ? tcp->client : flow;
-    } else if (kafka_starts_with_tls_data(segment)) {
+    } else if (kafka_tls_is_data(segment->payload)) {
         tcp->has_tls_data = true;
         bool is_clients_turn = tcp->tls_turns % 2 == 0;
         if (is_clients_turn ? flow == tcp->client : flow != tcp->client) {

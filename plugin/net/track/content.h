@@ -5,9 +5,6 @@
 
 #include "net/connections.h"
 
-/* Returns whether a segment starts with a TLS record of application data, as far as its length shows. */
-bool kafka_starts_with_tls_data(const struct kafka_tcp_segment *segment);
-
 /* Tracks a segment with new data at stream offset `start`, after it was counted in its flow and connection. */
 void kafka_content_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start);
 

@@ -57,6 +57,12 @@ uint32_t kafka_drops_frame(const struct kafka_drops *drops)
     return drops->final_frame;
 }
 
+/* Returns whether a drop in `frame` would be out of order, as it may be in a connection that was deferred. */
+static bool has_later_drop(const struct kafka_drops *drops, uint32_t frame)
+{
+    return drops->count > 0 && drops->recent[drops->count - 1].at.frame > frame;
+}
+
 void kafka_drops_track(const struct kafka_tcp_flow *flow, const struct kafka_frame_time *now, int64_t acknowledged)
 {
     int64_t gap = kafka_ranges_next_gap(&flow->captured, MAX(flow->acknowledged, flow->sent.start));
@@ -68,7 +74,7 @@ void kafka_drops_track(const struct kafka_tcp_flow *flow, const struct kafka_fra
         add_drop(&flow->tcp->unreadable, &drop);
     }
     /* Count the drop for the whole capture, unless a keep-alive or a filter for one direction may explain it. */
-    if (missing > 1 && flow->last.frame != 0) {
+    if (missing > 1 && flow->last.frame != 0 && !has_later_drop(&flow->tcp->all->drops, now->frame)) {
         add_drop(&flow->tcp->all->drops, &drop);
     }
 }

@@ -493,7 +493,7 @@ static int64_t set_period(const struct kafka_report *report, const struct kafka_
     nstime_t first = summary->first;
     nstime_t last = summary->last;
 
-    if (history != NULL && history->tcp->newest != NULL && report->arguments.filter == NULL) {
+    if (history != NULL && history->tcp->has_segments && report->arguments.filter == NULL) {
         first = nstime_is_unset(&first) || nstime_cmp(&history->tcp->first_time, &first) < 0 ? history->tcp->first_time
                                                                                              : first;
         last =

@@ -117,7 +117,7 @@ static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION, KAFKA_GROUP_OP
 static struct kafka_cell time_since(const struct kafka_report *report, const struct kafka_occurrences *occurrences)
 {
     const struct kafka_tcp_connections *tcp = kafka_report_history()->tcp;
-    const nstime_t *end = report->arguments.filter != NULL || kafka_has_gui() || tcp->newest == NULL
+    const nstime_t *end = report->arguments.filter != NULL || kafka_has_gui() || !tcp->has_segments
                               ? &kafka_metering_read(report)->last_time
                               : &tcp->last_time;
 

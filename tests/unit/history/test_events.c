@@ -3,8 +3,8 @@
 #include "fixture.h"
 
 #include "history/group/rebalances.h"
+#include "history/segments.h"
 #include "history/track.h"
-#include "net/track/track.h"
 
 struct recorder {
     struct kafka_history *history;
@@ -50,7 +50,7 @@ static const char *play(void **state, uint16_t port, const char *segments)
         bool is_client = g_ascii_isupper(*letter);
         char kind = g_ascii_toupper(*letter);
         uint32_t frame = ++recorder->frame;
-        const struct kafka_tcp_segment segment = {
+        struct kafka_tcp_segment segment = {
             .at = {frame, {.secs = frame}},
             .source = is_client ? client : server,
             .destination = is_client ? server : client,
@@ -60,7 +60,7 @@ static const char *play(void **state, uint16_t port, const char *segments)
                                (kind == 'R' ? KAFKA_TCP_RST : 0) | (*letter != 'S' ? KAFKA_TCP_ACK : 0)),
             .window = 1,
         };
-        kafka_track_segment(recorder->history, kafka_tcp_track(recorder->history->tcp, &segment), &segment.at);
+        kafka_segments_end(recorder->history, &segment, kafka_segments_begin(recorder->history, &segment));
     }
     return recorder->kinds;
 }
