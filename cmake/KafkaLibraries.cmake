@@ -9,6 +9,8 @@ pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(CARES REQUIRED IMPORTED_TARGET libcares)
+# Only its header is used.
+pkg_check_modules(XXHASH REQUIRED libxxhash>=0.8)
 
 # Not every release of snappy comes with a pkg-config file.
 find_path(SNAPPY_INCLUDE_DIR snappy-c.h)
@@ -18,7 +20,7 @@ if(NOT SNAPPY_INCLUDE_DIR OR NOT SNAPPY_LIBRARY)
 endif()
 
 add_library(kafka_libraries INTERFACE)
-target_include_directories(kafka_libraries SYSTEM INTERFACE "${SNAPPY_INCLUDE_DIR}")
+target_include_directories(kafka_libraries SYSTEM INTERFACE "${SNAPPY_INCLUDE_DIR}" ${XXHASH_INCLUDE_DIRS})
 target_link_libraries(
     kafka_libraries INTERFACE
     PkgConfig::ZSTD PkgConfig::LZ4 PkgConfig::ISAL PkgConfig::ZLIB PkgConfig::JANSSON PkgConfig::CARES PkgConfig::GLIB

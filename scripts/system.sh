@@ -5,7 +5,8 @@
 
 TOOLCHAIN_PACKAGES=(
     gcc libc6-dev cmake ninja-build pkg-config python3
-    libglib2.0-dev liblz4-dev libzstd-dev libsnappy-dev zlib1g-dev libisal-dev libjansson-dev libc-ares-dev)
+    libglib2.0-dev liblz4-dev libzstd-dev libsnappy-dev zlib1g-dev libisal-dev libjansson-dev libc-ares-dev
+    libxxhash-dev)
 BUILD_PACKAGES=("${TOOLCHAIN_PACKAGES[@]}" tshark wireshark-dev libwireshark-dev)
 TEST_PACKAGES=(libcmocka-dev python3-pytest jq xxd)
 FUZZ_PACKAGES=(clang libclang-rt-14-dev)
@@ -178,7 +179,7 @@ check_dependencies() {
     for name in "${compiler%% *}" cmake ninja pkg-config python3 tshark; do
         command -v "$name" >/dev/null || programs+=" $name"
     done
-    for name in glib-2.0 libzstd liblz4 zlib libisal jansson libcares; do
+    for name in glib-2.0 libzstd liblz4 zlib libisal jansson libcares libxxhash; do
         pkg-config --exists $name 2>/dev/null || libraries+=" $name"
     done
     has_header snappy-c.h || libraries+=" snappy"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The hash function of every hash table. It is seeded at random for each process, so that a capture cannot contain
- * keys that are known to collide. Output must therefore never depend on the iteration order of a table.
+ * The hash function of every hash table, XXH3. It is seeded at random for each process, so that a capture cannot
+ * contain keys that are known to collide. Output must therefore never depend on the iteration order of a table.
  *
  * A function for a composite key must cover every member that the equality function compares.
  */
@@ -14,10 +14,7 @@
 #include <wsutil/wmem/wmem.h>
 
 /* Hashes `size` bytes, which must not include uninitialized padding. */
-static inline unsigned kafka_hash(const void *bytes, size_t size)
-{
-    return wmem_strong_hash(bytes, size);
-}
+unsigned kafka_hash(const void *bytes, size_t size);
 
 /* Hashes a list of integers of up to 64 bits, such as addresses (uintptr_t) and the results of other hash calls. */
 #define KAFKA_HASH_WORDS(...) kafka_hash((const uint64_t[]){__VA_ARGS__}, sizeof((const uint64_t[]){__VA_ARGS__}))

@@ -41,6 +41,7 @@ add_licenses() (
     cp "$sources/libzstd/LICENSE" zstd.txt
     cp "$sources/lz4/lib/LICENSE" lz4.txt
     cp "$sources/snappy/COPYING" snappy.txt
+    cp "$sources/xxhash/LICENSE" xxhash.txt
     cp "$sources/zlib/LICENSE" zlib.txt
     # ISA-L's license file omits the copyright holders of its Arm code.
     grep -rhoE 'Copyright ?\(c\).*' "$sources"/libisal/{crc,igzip,include} | grep -v Intel | sort -u |

@@ -33,7 +33,7 @@ download() {
         fail "Debian $suite no longer has Wireshark $series."
     # Macros in newer GLib headers call functions that an older GLib lacks.
     cached glib unpack_packages bookworm libglib2.0-dev libglib2.0-0
-    for name in c-ares jansson libzstd lz4 snappy zlib; do
+    for name in c-ares jansson libzstd lz4 snappy xxhash zlib; do
         cached sources/$name unpack_source trixie $name
     done
     cached sources/libisal download_isal

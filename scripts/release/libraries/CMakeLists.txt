@@ -50,6 +50,9 @@ add_library(jansson OBJECT ${files})
 target_compile_definitions(jansson PRIVATE HAVE_STDINT_H HAVE_UNISTD_H USE_URANDOM USE_WINDOWS_CRYPTOAPI)
 file(COPY "${dir}/jansson.h" DESTINATION include)
 
+# The plugin compiles xxHash from its header.
+file(COPY "${SOURCES}/xxhash/xxhash.h" DESTINATION include)
+
 # The plugin uses c-ares only to parse messages.
 set(dir "${SOURCES}/c-ares/src/lib")
 set(files

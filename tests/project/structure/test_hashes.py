@@ -6,7 +6,6 @@ import re
 from tests.common.tshark import REPO
 
 PLUGIN = REPO / "plugin"
-HEADER = "containers/hash.h"
 SOURCES = {path.relative_to(PLUGIN).as_posix(): path.read_text(encoding="utf-8") for path in PLUGIN.rglob("*.[ch]")}
 TABLE = re.compile(r"(?:wmem_(?:multi)?map_new\(\s*[^,]+,|g_hash_table_new(?:_full)?\()\s*(\w+)")
 HASH_FUNCTION = re.compile(r"^[\w ]*unsigned (\w+)\(const void \*\w+\)\n\{\n(.*?)^\}", re.MULTILINE | re.DOTALL)
@@ -29,7 +28,6 @@ def test_every_table_has_the_seeded_hash() -> None:
 def test_no_table_is_hidden_in_a_library() -> None:
     uses = {(file, name) for file, code in SOURCES.items() for name in HIDDEN_TABLE.findall(code)}
     assert uses == {
-        (HEADER, "wmem_strong_hash"),
         ("report/gui/dialogs.c", "g_intern_string"),  # titles of tables
         ("report/names.c", "g_intern_string"),  # a prefix and a 16-bit number
     }
