@@ -11,6 +11,7 @@
 
 #include <epan/column.h>
 #include <epan/prefs.h>
+#include <epan/tap.h>
 
 #include "host/process.h"
 #include "host/tree.h"
@@ -31,7 +32,8 @@ static struct {
     bool names_findings;  /* an -e field is one of the findings */
     bool reads_findings;  /* the read filter names one of them */
     bool is_single_pass;  /* no packet is dissected twice */
-    bool flags[128];      /* the short options without an argument, by letter */
+    bool is_known;        /* this is tshark without a script, and all of its options were understood */
+    bool flags[128];      /* the short options, by letter */
     wmem_array_t *fields; /* struct printed_field; NULL until the command line is parsed */
 } printed;
 
@@ -116,6 +118,7 @@ static bool columns_use_analysis(void)
 
 static void parse_argument(struct command_line *line, wmem_array_t *fields, char option, const char *argument)
 {
+    printed.flags[(unsigned char)option] = true;
     if (option == 'T') {
         line->format = argument;
     } else if (option == 'e') {
@@ -176,10 +179,10 @@ static void parse_command_line(char *const *arguments, wmem_array_t *fields)
             line.uses_analysis = true;
         }
     }
-    bool is_known = line.is_supported && !line.needs_tree;
+    printed.is_known = line.is_supported && !line.needs_tree;
     printed.is_single_pass = line.is_supported && !printed.flags['2'];
-    printed.only_values = is_known && strcmp(line.format, "fields") == 0 && wmem_array_get_count(fields) > 0;
-    printed.only_text = is_known && strcmp(line.format, "text") == 0;
+    printed.only_values = printed.is_known && strcmp(line.format, "fields") == 0 && wmem_array_get_count(fields) > 0;
+    printed.only_text = printed.is_known && strcmp(line.format, "text") == 0;
     printed.no_analysis = (printed.only_values || printed.only_text) && !line.uses_analysis && !columns_use_analysis();
 }
 
@@ -206,6 +209,27 @@ bool kafka_is_single_pass(void)
 {
     ensure_output_mode();
     return printed.is_single_pass;
+}
+
+bool kafka_has_fixed_references(void)
+{
+    ensure_output_mode();
+    /* A Lua plugin can add a tap with a filter at any time. Its field extractors are such a tap too. */
+    return printed.is_known && !have_filtering_tap_listeners();
+}
+
+bool kafka_is_tree_unread(const packet_info *pinfo)
+{
+    ensure_output_mode();
+    if (pinfo->fd->visited || !printed.flags['2']) {
+        return false;
+    }
+    /*
+     * In the first pass, tshark applies the display filter only to find the frames that the displayed ones depend on,
+     * which it needs for -w, and to resolve references such as ${kafka.topic_name}, which `no_analysis` excludes.
+     */
+    bool tshark_reads_tree = printed.flags['R'] || printed.flags['w'] || !printed.no_analysis;
+    return !tshark_reads_tree && !postdissectors_want_hfids() && !have_filtering_tap_listeners();
 }
 
 bool kafka_shows_hidden_items(void)

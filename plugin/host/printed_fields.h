@@ -21,11 +21,17 @@ void kafka_restore_unprinted(proto_tree *tree, bool is_changed);
 /* Returns whether an -e option names the field. Before 4.4, that does not make it referenced. `info` may be NULL. */
 bool kafka_is_printed_field(const header_field_info *info);
 
-/* Returns whether the command line is known to have a short option without an argument, such as 'l' for -l. */
+/* Returns whether the command line is known to have a short option, such as 'l' for -l. */
 bool kafka_has_flag(char letter);
 
 /* Returns true only if no packet will be dissected twice, as in tshark without -2. */
 bool kafka_is_single_pass(void);
+
+/* Returns true only if each packet of a pass references the same fields, as in tshark without a script. */
+bool kafka_has_fixed_references(void);
+
+/* Returns true only in the first pass of tshark -2, if nothing reads the tree and the columns that it builds. */
+bool kafka_is_tree_unread(const packet_info *pinfo);
 
 /* Returns whether hidden items in a visible tree can appear in the output. By default, "tshark -V" omits them. */
 bool kafka_shows_hidden_items(void);

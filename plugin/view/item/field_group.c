@@ -2,14 +2,24 @@
 #include "compat.h"
 
 #include "view/item/field_group.h"
+#include "host/printed_fields.h"
 #include "host/tree.h"
 
-/* Incremented for each message; invalidates the cached result of every field group. */
+/* Incremented whenever the references may have changed; invalidates the cached result of every field group. */
 static uint64_t generation = 1;
 
-void kafka_field_groups_invalidate(void)
+void kafka_field_groups_update(const packet_info *pinfo, const proto_tree *tree)
 {
-    generation++;
+    static bool was_visited;
+    static bool had_tree;
+    bool is_visited = pinfo->fd->visited;
+    bool has_tree = tree != NULL; /* without one, kafka_hide_unprinted() references nothing */
+
+    if (is_visited != was_visited || has_tree != had_tree || !kafka_has_fixed_references()) {
+        generation++;
+    }
+    was_visited = is_visited;
+    had_tree = has_tree;
 }
 
 void kafka_field_group_add(struct kafka_field_group *group, int id)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Field groups: whether a filter, column or tap references any field of a group. The result is cached per message. */
+/* Field groups: whether a filter, column or tap references any field of a group. The result is cached. */
 #ifndef KAFKA_VIEW_ITEM_FIELD_GROUP_H
 #define KAFKA_VIEW_ITEM_FIELD_GROUP_H
 
@@ -7,8 +7,11 @@
 
 #include "view/item/fields.h"
 
-/* Invalidates the cached results of all field groups. Call before showing each message. */
-void kafka_field_groups_invalidate(void);
+/*
+ * Invalidates the cached results, unless the references cannot have changed. Call before showing each message, after
+ * kafka_hide_unprinted(). Groups may be tested only while a message is being shown.
+ */
+void kafka_field_groups_update(const packet_info *pinfo, const proto_tree *tree);
 
 /* Fields that are tested together because they depend on the same work. A zeroed struct is an empty group. */
 struct kafka_field_group {

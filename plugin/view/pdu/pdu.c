@@ -22,6 +22,8 @@
 #include "view/pdu/request.h"
 #include "view/pdu/response.h"
 #include "host/preferences.h"
+#include "host/printed_fields.h"
+#include "host/subdissectors.h"
 #include "view/sasl/credentials.h"
 #include "view/sasl/sasl.h"
 #include "view/secrets.h"
@@ -170,6 +172,10 @@ static void add_info(const struct kafka_pdu_view *view, struct kafka_summary *su
 
 bool kafka_pdu_is_wanted(packet_info *pinfo, proto_tree *tree)
 {
+    /* A dissector for record values may need the first pass to build its own state. */
+    if (kafka_is_tree_unread(pinfo) && !kafka_has_topic_dissectors()) {
+        return false;
+    }
     return col_get_writable(pinfo->cinfo, COL_INFO) || kafka_wants_fields(pinfo, tree);
 }
 
@@ -194,7 +200,7 @@ void kafka_pdu_show(tvbuff_t *packet, packet_info *pinfo, proto_tree *tree, cons
     if (pdu == NULL) {
         pdu = &untracked;
     }
-    kafka_field_groups_invalidate();
+    kafka_field_groups_update(pinfo, tree);
     kafka_credentials_queue(pinfo, pdu, to_broker);
     bool wants_info = col_get_writable(pinfo->cinfo, COL_INFO);
     bool wants_fields = kafka_wants_fields(pinfo, tree) || (tree != NULL && kafka_sasl_uses_subdissector(pinfo, pdu));
