@@ -19,10 +19,19 @@ struct instance {
     bool wants_records; /* of the current entry */
 };
 
+/* The detectors that have a hook. With a list for each, a message does not touch the others. */
+struct instances {
+    struct instance all[G_N_ELEMENTS(detectors) + 1];
+    size_t count;
+};
+
 struct kafka_findings {
     struct kafka_history *history;
-    struct instance all[G_N_ELEMENTS(detectors) + 1];
-    struct instance for_logs[G_N_ELEMENTS(detectors) + 1];
+    struct instances detectors;
+    struct instances for_events;
+    struct instances for_messages;
+    struct instances for_sets; /* with a hook for sets, entries or records */
+    struct instances for_logs;
     struct kafka_lru *inferred; /* topic and client ID (NULL for any) → the topic ID that it used */
     struct kafka_examined examined;
     struct kafka_meter *meter;
@@ -34,7 +43,7 @@ struct kafka_findings {
 /* One message on its way through the detectors. */
 struct dispatch {
     struct kafka_findings *findings;
-    struct instance *detectors;
+    struct instance *detectors; /* those that receive the record sets */
     const struct kafka_decoded *message;
     struct kafka_entries entries;
     uint32_t max_items;
@@ -46,26 +55,32 @@ static void dispatch_event(void *context, const struct kafka_event *event)
 {
     const struct kafka_findings *findings = context;
 
-    for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
-        if (each->hooks->on_event != NULL) {
-            each->hooks->on_event(each->state, event);
-        }
+    for (const struct instance *each = findings->for_events.all; each->hooks != NULL; each++) {
+        each->hooks->on_event(each->state, event);
+    }
+}
+
+static void add_if(struct instances *list, struct instance instance, bool condition)
+{
+    if (condition) {
+        list->all[list->count++] = instance;
     }
 }
 
 struct kafka_findings *kafka_findings_new(struct kafka_history *history)
 {
     struct kafka_findings *findings = wmem_new0(history->scope, struct kafka_findings);
-    struct instance *next = findings->all;
-    struct instance *next_for_logs = findings->for_logs;
 
     for (size_t i = 0; i < G_N_ELEMENTS(detectors); i++) {
-        const struct instance instance = {.hooks = detectors[i],
-                                          .state = detectors[i]->create != NULL ? detectors[i]->create(history) : NULL};
-        *next++ = instance;
-        if (instance.hooks->reads_logs) {
-            *next_for_logs++ = instance;
-        }
+        const struct kafka_detector *hooks = detectors[i];
+        const struct instance instance = {.hooks = hooks,
+                                          .state = hooks->create != NULL ? hooks->create(history) : NULL};
+        bool reads_sets = hooks->on_set != NULL || hooks->on_entry != NULL || hooks->on_entry_end != NULL;
+        add_if(&findings->detectors, instance, true);
+        add_if(&findings->for_events, instance, hooks->on_event != NULL);
+        add_if(&findings->for_messages, instance, hooks->on_message != NULL);
+        add_if(&findings->for_sets, instance, reads_sets);
+        add_if(&findings->for_logs, instance, hooks->reads_logs);
     }
     findings->history = history;
     findings->meter = kafka_meter_new(history->scope, history, (struct kafka_meter_options){0});
@@ -76,7 +91,7 @@ struct kafka_findings *kafka_findings_new(struct kafka_history *history)
 
 static void dispatch_error(const struct dispatch *dispatch, const struct kafka_response_error *error)
 {
-    for (const struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
+    for (const struct instance *each = dispatch->findings->detectors.all; each->hooks != NULL; each++) {
         if (each->hooks->on_error != NULL) {
             each->hooks->on_error(each->state, dispatch->message, error);
         }
@@ -227,6 +242,22 @@ static void count_message(struct kafka_findings *findings, const struct kafka_fi
     findings->examined.last = packet->at;
 }
 
+static void dispatch_message(const struct dispatch *dispatch)
+{
+    const struct kafka_decoded *message = dispatch->message;
+    wmem_array_t *errors = kafka_response_errors(message)->list;
+
+    for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
+        const struct kafka_response_error *error = wmem_array_index(errors, i);
+        if (!kafka_is_effect_of_violation(message->connection, message->exchange, error->code)) {
+            dispatch_error(dispatch, error);
+        }
+    }
+    for (const struct instance *each = dispatch->findings->for_messages.all; each->hooks != NULL; each++) {
+        each->hooks->on_message(each->state, message);
+    }
+}
+
 void kafka_findings_track(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                           const struct kafka_decoded *message)
 {
@@ -238,21 +269,12 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
     if (message->info.body.message == NULL) {
         return;
     }
-    /* Skip the detectors for a response without its request. It is only measured. */
     struct instance none = {0};
-    struct dispatch dispatch = {findings, message->exchange != NULL ? findings->all : &none, message,
-                                .max_items = packet->max_items};
-    wmem_array_t *errors = kafka_response_errors(message)->list;
-    for (uint32_t i = 0; i < kafka_list_count(errors); i++) {
-        const struct kafka_response_error *error = wmem_array_index(errors, i);
-        if (!kafka_is_effect_of_violation(message->connection, message->exchange, error->code)) {
-            dispatch_error(&dispatch, error);
-        }
-    }
-    for (const struct instance *each = dispatch.detectors; each->hooks != NULL; each++) {
-        if (each->hooks->on_message != NULL) {
-            each->hooks->on_message(each->state, message);
-        }
+    struct dispatch dispatch = {findings, &none, message, .max_items = packet->max_items};
+    /* Skip the detectors for a response without its request. It is only measured. */
+    if (message->exchange != NULL) {
+        dispatch.detectors = findings->for_sets.all;
+        dispatch_message(&dispatch);
     }
     dispatch_sets(&dispatch, kafka_record_sets(message), false);
 }
@@ -260,7 +282,7 @@ void kafka_findings_track(struct kafka_findings *findings, const struct kafka_fi
 void kafka_findings_track_log(struct kafka_findings *findings, const struct kafka_findings_packet *packet,
                               wmem_array_t *sets, bool is_corrupt)
 {
-    struct dispatch dispatch = {findings, findings->for_logs,
+    struct dispatch dispatch = {findings, findings->for_logs.all,
                                 kafka_decoded_new(packet->pool, findings->history, &packet->at),
                                 .max_items = packet->max_items};
 
@@ -324,7 +346,7 @@ static bool mixes_clusters(const struct kafka_finding *finding)
 
 static void collect(const struct kafka_findings *findings, bool reports_last, struct kafka_finding_report *report)
 {
-    for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
+    for (const struct instance *each = findings->detectors.all; each->hooks != NULL; each++) {
         if (each->hooks->report != NULL && each->hooks->reports_last == reports_last) {
             each->hooks->report(each->state, report);
         }
@@ -371,7 +393,7 @@ struct kafka_finding_report kafka_findings_timeline(const struct kafka_findings 
                                           .history = findings->history,
                                           .omits_contents = request.omits_contents || findings->history->is_redacted};
 
-    for (const struct instance *each = findings->all; each->hooks != NULL; each++) {
+    for (const struct instance *each = findings->detectors.all; each->hooks != NULL; each++) {
         if (each->hooks->list_events != NULL) {
             each->hooks->list_events(each->state, &report);
         }

@@ -289,8 +289,9 @@ uint32_t kafka_topic_first_frame(const struct kafka_topic *topic)
 
 const struct kafka_topic *kafka_topic_resolve(const struct kafka_topic *topic)
 {
-    if (topic == NULL) {
-        return NULL;
+    /* A name without IDs has no other form. */
+    if (topic == NULL || (!topic->ref.is_id && topic->link->ids == NULL)) {
+        return topic;
     }
     const struct kafka_topic *name = kafka_topic_named(topic);
     const struct kafka_topic_forms forms = forms_of_name(name);
