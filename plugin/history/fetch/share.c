@@ -51,8 +51,7 @@ void kafka_share_track_request(const struct kafka_decoded *request)
         for (uint32_t i = 0; i < kafka_list_count(item->ranges); i++) {
             count_range(&sum, wmem_array_index(item->ranges, i));
         }
-        kafka_list_add(&kafka_exchange_state_ensure(history, request->exchange)->pending, history->scope, &sum,
-                       sizeof sum);
+        kafka_list_add(&request->exchange->pending, history->scope, &sum, sizeof sum);
     }
 }
 
@@ -82,13 +81,12 @@ static void track_acquired(const struct kafka_decoded *response, const struct ka
 
 void kafka_share_track_response(const struct kafka_decoded *response)
 {
-    struct kafka_exchange_state *state = response->exchange->state;
     bool is_fetch = response->info.api_key == KAFKA_API_SHARE_FETCH;
 
     if (response->sender->group == NULL || !kafka_events_are_wanted(response->history->model)) {
         return;
     }
-    wmem_array_t *pending = state != NULL ? g_steal_pointer(&state->pending) : NULL;
+    wmem_array_t *pending = g_steal_pointer(&response->exchange->pending);
     wmem_map_t *by_partition = wmem_map_new(response->pool, kafka_direct_hash, g_direct_equal);
     for (uint32_t i = 0; i < kafka_list_count(pending); i++) {
         struct acknowledgments *sum = wmem_array_index(pending, i);

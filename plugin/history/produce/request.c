@@ -106,11 +106,10 @@ void kafka_track_produce_request(const struct kafka_decoded *message)
         }
     }
     track_transaction(&request, -1, -1);
-    if (request.anomalies != NULL || request.writes != NULL || request.transactions.all != NULL ||
-        request.transactions.fenced_frame != 0) {
+    message->exchange->pending = request.writes;
+    if (request.anomalies != NULL || request.transactions.all != NULL || request.transactions.fenced_frame != 0) {
         struct kafka_exchange_state *state = kafka_exchange_state_ensure(message->history, message->exchange);
         state->anomalies = request.anomalies;
-        state->pending = request.writes;
         state->transactions = request.transactions;
     }
     if (request.sent_count > 0) {
@@ -137,8 +136,7 @@ static void publish_write(const struct kafka_decoded *response, struct pending_w
 
 void kafka_publish_writes(const struct kafka_decoded *response)
 {
-    struct kafka_exchange_state *state = response->exchange->state;
-    wmem_array_t *writes = state != NULL ? g_steal_pointer(&state->pending) : NULL;
+    wmem_array_t *writes = g_steal_pointer(&response->exchange->pending);
 
     for (uint32_t i = 0; i < kafka_list_count(writes); i++) {
         publish_write(response, *(struct pending_write *)wmem_array_index(writes, i));
