@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from kafka_pcap import workers
+from kafka_pcap import memory
 from kafka_pcap.compare.subjects import pattern
 from tests.common.cases import CASES, case
 from tests.common.messages import API_VERSIONS, PRODUCE, compact, compact_array, int16, int32, request, response
@@ -350,5 +350,5 @@ def test_unusable_captures(scratch: Path, monkeypatch) -> None:
     result = kafka_pcap("compare", shop, Traffic().write(scratch / "empty.pcap"))
     assert (result.status, result.stdout) == (1, "") and "empty.pcap has too little readable" in result.stderr
     assert "is a folder" in kafka_pcap("compare", shop, scratch).stderr
-    monkeypatch.setattr(workers, "available_memory", lambda: 1 << 20)
+    monkeypatch.setattr(memory, "available", lambda: 1 << 20)
     assert "compare needs a capture that fits in memory" in kafka_pcap("compare", shop, shop).stderr

@@ -12,7 +12,7 @@ import duckdb
 import filelock
 import pytest
 
-from kafka_pcap import convert, plugin, workers
+from kafka_pcap import convert, memory, plugin, workers
 from kafka_pcap import ingest as ingest_module
 from kafka_pcap.captures import Span
 from kafka_pcap.chunks import Chunk
@@ -215,7 +215,7 @@ def test_values_survive_the_conversion(scratch) -> None:
 def test_default_workers_fit_in_memory(scratch: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(8), raising=False)
     monkeypatch.setattr(workers, "BASE_MEMORY", 0)
-    monkeypatch.setattr(workers, "CONTAINER_LIMITS", [scratch / "memory.max"])
+    monkeypatch.setattr(memory, "CONTAINERS", [(scratch, "memory.max", ())])
     for limit, cost, expected in ("max", 1000, 8), ("3500", 1000, 3), ("max", 1 << 60, 1):
         (scratch / "memory.max").write_text(limit + "\n")
         assert workers.default_count(cost) == expected

@@ -215,7 +215,7 @@ def test_missing_and_bad_files_of_a_ring_are_reported(scratch: Path) -> None:
 
 def test_file_that_the_ring_overwrites_is_an_error(scratch: Path) -> None:
     parts, _ = split(LOST, scratch)
-    (source,), _ = joined.join(captures.scan_all(parts, 1 << 30))
+    (source,), _ = joined.join(captures.scan_all(parts))
     parts[0].write_bytes(parts[5].read_bytes())
     with pytest.raises(OSError, match="changed while it was being read"):
         list(source.read())

@@ -36,7 +36,7 @@ MAX_PACKET_OVERHEAD = 1024  # Bytes of headers and options that a truncated pack
 MIN_FILE_SIZE = 12  # A shorter file is no capture, although tshark may accept it.
 MAX_HEADER = 1 << 20
 SAMPLE_SIZE = 4096  # The bytes that explain_damage() needs.
-PIPE_SIZE = 1 << 16  # The capacity of a pipe.
+PIPE_SIZE = 1 << 16  # The default capacity of a pipe.
 PIPE_FOLDER = "kafka-pcap-pipes-"  # Begins the name of the folder with the copies of pipes.
 CODECS = {b"\x1f\x8b": gzip, b"\xfd7zXZ": lzma, b"BZh": bz2, b"\x28\xb5\x2f\xfd": zstd, b"\x04\x22\x4d\x18": lz4.frame}
 READ_ERRORS = (OSError, EOFError, ValueError, RuntimeError, struct.error, zlib.error, lzma.LZMAError, zstd.ZstdError)
@@ -79,7 +79,7 @@ class Span:
 
     @property
     def cost(self) -> int:
-        """The memory that tshark needs for these packets, in bytes."""
+        """A rough estimate of tshark's memory in bytes, for the size of chunks and windows. It is usually too high."""
         return self.size + self.packets * PACKET_COST
 
 
@@ -311,8 +311,8 @@ def opaque(path: Path) -> Capture:
     return Capture(path, [Span(path, _version(path))], is_joinable=False)
 
 
-def scan(path: Path, limit: int) -> Capture | None:
-    """Returns a file with its packets as one span, or None if its cost exceeds `limit` bytes. Raises OSError."""
+def scan(path: Path) -> Capture:
+    """Returns a file with its packets as one span. Raises OSError."""
     if not path.is_file():
         return Capture(path, error="not a regular file")
     path.open("rb").close()
@@ -323,22 +323,15 @@ def scan(path: Path, limit: int) -> Capture | None:
             if is_packet:
                 capture.add_packet(previous)
                 packets, previous = packets + 1, capture.end
-            if size + packets * PACKET_COST > limit:
-                return None
     except UnknownFraming:
         return opaque(path)
     capture.spans = [Span(path, _version(path), first, size=size, packets=packets)] if packets else []
     return capture
 
 
-def scan_all(paths: list[Path], limit: int) -> list[Capture] | None:
-    """Like scan(), with one limit for all files. Raises Unreadable if none has a packet, except for one valid file."""
-    scanned = []
-    for path in paths:
-        if (capture := scan(path, limit)) is None:
-            return None
-        limit -= sum(span.cost for span in capture.spans if span.header)
-        scanned.append(capture)
+def scan_all(paths: list[Path]) -> list[Capture]:
+    """Scans each file. Raises Unreadable if none has a packet, except for one valid file."""
+    scanned = list(map(scan, paths))
     is_valid = len(scanned) == 1 and not scanned[0].error and paths[0].stat().st_size > 0
     if not is_valid and not any(each.spans for each in scanned):
         raise Unreadable(

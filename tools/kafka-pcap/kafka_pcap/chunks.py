@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Divides captures into overlapping chunks, each small enough for one run of tshark.
 
-The detectors need more time than a chunk covers, so a ring of several chunks is also divided into longer windows.
-So is a single chunk if the user asks for shorter ones.
-Sizes are estimates of tshark's memory in bytes: see Span.cost.
+The detectors need more time than a chunk covers, so they read a ring of several chunks again, as one window. It is
+divided into overlapping windows only if that fails, or if the user sets their size.
+Sizes are rough estimates of tshark's memory in bytes: see Span.cost.
 """
 
 import bisect
 import hashlib
 import itertools
+import sys
 import zlib
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
@@ -32,7 +33,9 @@ class Chunk:
     is_first: bool  # Of its ring.
     is_last: bool
     is_window: bool = False  # It is read only for findings and events, and its overlap is part of `body`.
+    is_trial: bool = False  # It is a whole window that shorter ones replace if it fails.
     exceeds_window: bool = False  # It is left to windows even if it is whole.
+    is_indivisible: bool = False  # It has its whole ring, whatever the chunk size.
     topic_names: tuple[tuple[str, str], ...] = ()  # IDs with their names, which a window may lack otherwise.
 
     @property
@@ -73,7 +76,7 @@ class Chunk:
 
     @property
     def cost(self) -> int:
-        """The memory that tshark needs for the body, in bytes."""
+        """The sum of Span.cost for the body."""
         return sum(span.cost for span in self.body)
 
     @property
@@ -113,7 +116,8 @@ class Chunk:
                             data = file.read(span.size)
                         if zlib.crc32(data) != span.checksum:
                             raise ValueError("the file changed while it was being read")
-                        yield span.header.removeprefix(header) + data  # Adds interfaces or starts a section.
+                        yield span.header.removeprefix(header)  # Adds interfaces or starts a section.
+                        yield data
                         header = span.header
             except READ_ERRORS as error:
                 raise OSError(f"{path}: {error}") from error
@@ -128,6 +132,15 @@ def _split(spans: list[Span], chunk_size: int, overlap: int) -> Iterator[Chunk]:
                 lead += 1
             yield Chunk(tuple(spans[lead:start]), tuple(spans[start:end]), start == 0, end == len(spans))
             start = end
+
+
+def indivisible_reason(captures: list[Capture], keylog: bool) -> str | None:
+    """Returns why tshark must read these files from their start, or None if they can be divided."""
+    if keylog or any(capture.has_secrets for capture in captures):
+        return "TLS decryption needs each connection's handshake"
+    if not all(span.header for capture in captures for span in capture.spans):
+        return "only ordinary pcap and pcapng files can be divided"
+    return None
 
 
 def plan(
@@ -151,15 +164,12 @@ def plan(
         if len(ring) > 1:
             notes.append(f"{name}: {len(ring)} files are read as one capture")
         spans = [span for capture in ring for span in capture.spans]
-        if keylog or any(capture.has_secrets for capture in ring):
-            reason = "TLS decryption needs each connection's handshake"
-        elif not spans[0].header:
-            reason = "only ordinary pcap and pcapng files can be divided"
-        else:
+        reason = indivisible_reason(ring, keylog)
+        if not reason:
             for chunk in _split(spans, chunk_size, overlap):
                 chunks.append(replace(chunk, exceeds_window=window_size is not None and chunk.cost > window_size))
             continue
-        chunks.append(Chunk((), tuple(spans), True, True))
+        chunks.append(Chunk((), tuple(spans), True, True, is_indivisible=True))
         despite = " despite --window-size" if window_size else ""
         notes.append(f"{name}: processed whole{despite}, so memory grows with its size; {reason}")
     return chunks, notes
@@ -182,7 +192,7 @@ def _windows(spans: list[Span], size: int) -> Iterator[Chunk]:
         start = max(start + 1, bisect.bisect_right(costs, costs[end] - size * WINDOW_OVERLAP) - 1)
 
 
-def plan_windows(chunks: list[Chunk], size: int) -> list[Chunk]:
+def plan_windows(chunks: list[Chunk], size: int = sys.maxsize) -> list[Chunk]:
     """Returns overlapping windows of up to `size` for each ring that needs them. The last one may overlap more."""
     rings = ([span for chunk in ring for span in chunk.body] for ring in by_ring(chunks) if not ring[0].is_examined)
     return [window for spans in rings for window in _windows(spans, size)]

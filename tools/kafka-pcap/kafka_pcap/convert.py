@@ -6,7 +6,6 @@ import hashlib
 import json
 import os
 import shutil
-import subprocess
 import uuid
 from dataclasses import asdict, dataclass
 from functools import cached_property
@@ -15,7 +14,7 @@ from typing import Any
 
 import duckdb
 
-from kafka_pcap import captures, plugin, problems
+from kafka_pcap import captures, memory, plugin, problems
 from kafka_pcap.chunks import Chunk
 from kafka_pcap.console import Error
 from kafka_pcap.problems import Problem
@@ -76,9 +75,10 @@ class Job:
 
 
 def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
-    """Writes TABLE.csv and WARNINGS to `work`. Returns tshark's exit status and diagnostics."""
+    """Writes TABLE.csv and WARNINGS to `work`. Returns tshark's exit status and diagnostics. Raises OutOfMemory."""
     by_path = chunk.body[0].is_read_by_path
-    command = [plugin.find_tshark(job.tshark), *job.arguments, "-n", "-q", "-r", chunk.files[0] if by_path else "-"]
+    source = str(chunk.files[0]) if by_path else "-"
+    command = [plugin.find_tshark(job.tshark), *job.arguments, "-n", "-q", "-r", source]
     if by_path and ".log" in chunk.files[0].name:
         command.append("-2")  # A transaction's outcome follows its records.
     command += ["-o", f"kafka.overlap_frames:{chunk.overlap_frames}", *plugin.WITHOUT_FRAMES]
@@ -89,17 +89,13 @@ def _run_tshark(job: Job, chunk: Chunk, work: Path) -> tuple[int, list[str]]:
         output = plugin.quote(work / f"{table}.csv")
         command += ["-z", f"kafka,{table}{job.options(table)},format=csv,output={output}"]
     log = work / "tshark.log"
-    with log.open("wb") as file:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file)
-    assert process.stdin
-    try:
+    with memory.watched_tshark(command, log) as process:
+        assert process.stdin
         for data in () if by_path else chunk.read():
             try:
                 process.stdin.write(data)
             except OSError:
                 break  # tshark has ended, and its status says why.
-    finally:
-        process.communicate()
     return process.returncode, plugin.diagnostics(log.read_bytes())
 
 
@@ -189,6 +185,16 @@ def _publish(work: Path, folder: Path) -> None:
             raise
 
 
+def _memory_remedy(chunk: Chunk) -> str:
+    if chunk.is_trial:
+        return "trying windows instead"
+    if chunk.is_window:
+        return "use a smaller --window-size"
+    if chunk.is_indivisible:
+        return "use fewer --workers, or select a period with editcap -A and -B"
+    return "use fewer --workers or a smaller --chunk-size"
+
+
 def convert(job: Job, chunk: Chunk) -> Problem | None:
     """Creates job.folder(chunk) with TABLE.parquet and chunk.json, or returns why this chunk failed.
 
@@ -200,28 +206,30 @@ def convert(job: Job, chunk: Chunk) -> Problem | None:
         return None
     work = job.scratch / uuid.uuid4().hex
     work.mkdir()
+    outcome = "not examined for findings" if chunk.is_window else "not read"
+    outcome += " in one pass" * chunk.is_trial
+    source = describe(chunk.files)
 
     def failure(reason: str) -> Problem:
-        text = f"{'not examined for findings' if chunk.is_window else 'not read'}: {reason}"
-        return Problem("error", "failed-part", text, source=describe(chunk.files))
+        return Problem("error", "failed-part", f"{outcome}: {reason}", source=source)
 
     try:
         status, lines = _run_tshark(job, chunk, work)
         found = plugin.tshark_problems(lines, status, chunk.files)
-        if status not in (0, plugin.STATUS_FINDING, plugin.STATUS_UNREADABLE):
+        if status not in plugin.COMPLETE_STATUSES:
             plugin.columns(job.tshark, "messages", job.arguments)  # Checks the installation on this worker.
             # Only a bad file is stored with its rows so far. Other failures may go away in a second attempt.
             is_bad_file = any(each.kind != "tshark" for each in found) and not any("-z " in line for line in lines)
             if status < 0 or not is_bad_file or not any(work.glob("*.csv")):
-                hint = "a smaller --window-size" if chunk.is_window else "fewer --workers or a smaller --chunk-size"
-                reason = " ".join(each.problem for each in found[-3:])
-                return failure(reason if lines else f"{reason}; if memory ran out, use {hint}")
+                return failure(" ".join(each.problem for each in found[-3:]))
         for table in job.tables_of(chunk):
             to_parquet(work / f"{table}.csv", job.tables[table], chunk)
         report = _report(chunk, status, problems.read_table(work / WARNINGS) + found)
         (work / WARNINGS).unlink()
         (work / "chunk.json").write_text(json.dumps(report), encoding="utf-8")
         _publish(work, job.folder(chunk))
+    except memory.OutOfMemory as error:
+        return Problem("error", "out-of-memory", f"{outcome}: {error}", _memory_remedy(chunk), source)
     except (OSError, duckdb.Error) as error:
         return failure(str(error).splitlines()[0])  # Further lines may quote records.
     finally:

@@ -22,7 +22,7 @@ from kafka_pcap import captures, pipes, plugin, problems, remedies, workers
 from kafka_pcap.chunks import CHUNK_SIZE, OVERLAP, Chunk, by_ring, plan, plan_windows
 from kafka_pcap.console import Error, Unreadable, log
 from kafka_pcap.convert import Job, convert
-from kafka_pcap.merge import UNFINISHED, certain_topic_names, check_path, merge
+from kafka_pcap.merge import UNFINISHED, certain_topic_names, check_path, lacks_names, merge
 from kafka_pcap.ports import format_ports, parse_ports
 from kafka_pcap.problems import Problem
 from kafka_pcap.rings import check_files, describe
@@ -50,12 +50,12 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--records", action="store_true", help="also store the keys, values and headers of records")
     add_options(parser, reads_pipes=False)
     parser.usage = "%(prog)s -o DIR [OPTION]... CAPTURE..."
-    parser.set_defaults(uses_remedies=False)  # A later run must find the same chunks.
+    parser.set_defaults(is_temporary=False)
 
 
 def add_options(parser: argparse.ArgumentParser, reads_pipes: bool = True) -> None:
     """Adds the arguments that ingest() needs. Record contents are omitted unless the caller sets `records`."""
-    parser.set_defaults(records=False, uses_remedies=True)
+    parser.set_defaults(records=False, is_temporary=True)
     parser.usage = "%(prog)s [OPTION]... CAPTURE..."
     add = parser.add_argument
     inputs = "a capture, possibly compressed, or a folder of them" + "; - is the standard input" * reads_pipes
@@ -65,7 +65,7 @@ def add_options(parser: argparse.ArgumentParser, reads_pipes: bool = True) -> No
     size = partial(group.add_argument, type=_size, metavar="SIZE")
     size("--chunk-size", default=f"{CHUNK_SIZE >> 20}M", help="chunk size, with 1K added per packet (%(default)s)")
     size("--overlap", default=f"{OVERLAP >> 20}M", help="how much is read before each chunk (%(default)s)")
-    size("--window-size", help="how much is examined for findings at once, counted like chunks (what fits in memory)")
+    size("--window-size", help="how much is examined for findings at once, counted like chunks (all, if it fits)")
     where = group.add_mutually_exclusive_group().add_argument
     where("--workers", type=_count, metavar="N", help="parallel runs of tshark (one per core, if each has 1.5 GB)")
     where("--scheduler", metavar="ADDRESS", help="run on a Dask cluster whose workers see the same paths")
@@ -101,7 +101,7 @@ def _worker_count(args: argparse.Namespace) -> int:
 
 
 def window_size(args: argparse.Namespace) -> int:
-    """Returns how much of a capture is examined at once, as a Span.cost in bytes."""
+    """Returns the size of the windows that replace one pass, as a Span.cost in bytes."""
     return args.window_size or workers.window_size(_worker_count(args), args.chunk_size + args.overlap)
 
 
@@ -163,8 +163,19 @@ def _convert_missing(pool: Executor, title: str, job: Job, chunks: list[Chunk]) 
     missing = [chunk for chunk in chunks if not job.folder(chunk).exists()]
     if len(missing) < len(chunks):
         log(f"reusing {len(chunks) - len(missing)} of {len(chunks)} parts from an earlier run")
-    failures = workers.run(pool, title, partial(convert, job), missing, [chunk.size for chunk in missing])
-    return list(dict.fromkeys(filter(None, failures)))
+    results = workers.run(pool, title, partial(convert, job), missing, [chunk.size for chunk in missing])
+    failures = []
+    for chunk, failure in zip(missing, results, strict=True):
+        if failure and chunk.is_trial:
+            log(f"note: {failure.message}")
+        elif failure:
+            failures.append(failure)
+    return list(dict.fromkeys(failures))
+
+
+def _single_passes(chunks: list[Chunk], args: argparse.Namespace) -> list[Chunk]:
+    """Returns a whole window for each ring whose chunks are not examined, unless the user has set a size."""
+    return [] if args.window_size else [replace(window, is_trial=True) for window in plan_windows(chunks)]
 
 
 def _decode(
@@ -172,7 +183,7 @@ def _decode(
 ) -> tuple[Job, list[Chunk], list[Problem]]:
     """Returns the job with any remedies, all chunks, and the problems that are not stored with one.
 
-    `count` is the number of workers.
+    `count` is the number of workers. The single passes run beside the chunks, and start first because they are longest.
     """
     shortest = min(args.overlap, args.window_size or args.overlap)  # Windows consist of spans too.
     index = partial(captures.index, scratch=job.scratch, chunk_size=args.chunk_size, overlap=shortest)
@@ -186,8 +197,9 @@ def _decode(
 
         def attempt(arguments: remedies.Arguments) -> tuple[tuple[Job, list[Problem]], list[Problem]]:
             tried = replace(job, arguments=arguments)
-            failures = _convert_missing(pool, "Decoding", tried, chunks)
-            return (tried, failures), [each for chunk in chunks if args.uses_remedies for each in tried.problems(chunk)]
+            failures = _convert_missing(pool, "Decoding", tried, _single_passes(chunks, args) + chunks)
+            remediable = chunks if args.is_temporary else []  # Otherwise, a later run must find the same chunks.
+            return (tried, failures), [each for chunk in remediable for each in tried.problems(chunk)]
 
         (final, failures), applied = remedies.apply(attempt, job.arguments)
     return final, chunks, applied + check_files(indexed) + [each.problem for each in indexed if each.problem] + failures
@@ -205,17 +217,36 @@ def _describe_windows(ring: list[Chunk], size: int) -> Problem:
 
 
 def _examine(job: Job, chunks: list[Chunk], args: argparse.Namespace, count: int) -> tuple[list[Chunk], list[Problem]]:
-    """Returns the windows of the rings whose chunks are not examined, and the problems that are not stored with one."""
+    """Returns the windows of the rings whose chunks are not examined, and the problems that are not stored with one.
+
+    A single pass is replaced by shorter windows if it has failed, and repeated if the chunks have names that it lacked.
+    """
+    if not (rings := [ring for ring in by_ring(chunks) if not ring[0].is_examined]):
+        return [], []
     chunk_cost = args.chunk_size + args.overlap
     size = args.window_size or workers.window_size(count, chunk_cost)
-    if not (windows := plan_windows(chunks, size)):
-        return [], []
     names = certain_topic_names(job, chunks)
-    windows = [replace(window, topic_names=names) for window in windows]
+    windows: list[Chunk] = []
+    for ring in rings:
+        finished = list(filter(job.report, _single_passes(ring, args)))
+        if finished and not lacks_names(job, finished[0], names):
+            windows += finished
+        else:
+            planned = plan_windows(ring) if finished else plan_windows(ring, size)
+            windows += [replace(window, topic_names=names) for window in planned]
     warnings = [_describe_windows(ring, size) for ring in by_ring(windows) if len(ring) > 1]
-    largest = max(window.cost for window in windows)
+    if not (pending := [window for window in windows if not window.is_trial]):
+        return windows, warnings
+    largest = max(window.cost for window in pending)
     with _pool(args, workers.window_count(count, chunk_cost, largest)) as pool:
-        return windows, warnings + _convert_missing(pool, "Examining", job, windows)
+        return windows, warnings + _convert_missing(pool, "Examining", job, pending)
+
+
+def _check_memory(found: list[Problem], args: argparse.Namespace) -> None:
+    """Raises Error if a part is missing for lack of memory, unless another run of ingest can add it."""
+    messages = [each.message for each in found if each.kind == "out-of-memory"]
+    if messages and args.is_temporary:
+        raise Error("\n".join(messages))
 
 
 def _name(ring: list[Chunk]) -> str:
@@ -279,12 +310,15 @@ def ingest(
     job, count = _job(args, output, selections or {}), _worker_count(args)
     with _claim(job):
         job, chunks, decoding = _decode(job, paths, lanes, args, count)
+        _check_memory(decoding, args)
         if not any(map(job.report, chunks)):
             raise Unreadable("\n".join(each.message for each in decoding))
         windows, examining = _examine(job, chunks, args, count)
+        _check_memory(examining, args)
+        passes = _single_passes(chunks, args)  # Kept even if they were repeated, so that the next run reuses both.
         chunks += windows
         found = merge(job, chunks, problems.distinct(skipping + decoding + examining + _stored_problems(job, chunks)))
-        _prune(job, list(map(job.folder, chunks)), paths)
+        _prune(job, list(map(job.folder, chunks + passes)), paths)
     return found
 
 

@@ -206,6 +206,17 @@ def certain_topic_names(job: Job, chunks: list[Chunk]) -> tuple[tuple[str, str],
         return tuple(db.execute(query).fetchall())
 
 
+def lacks_names(job: Job, window: Chunk, names: tuple[tuple[str, str], ...]) -> bool:
+    """Returns whether the results of a window would improve with the `names` from certain_topic_names()."""
+    if any(each.kind == "late-names" for each in job.problems(window)):
+        return bool(names)
+    tables = [table for table in job.tables_of(window) if "topic_id" in job.sql_types(table)]
+    selects = (f"SELECT topic_id FROM {read_parquet(job.folder(window) / f'{table}.parquet')}" for table in tables)
+    with duckdb.connect() as db:
+        unnamed = {topic_id for (topic_id,) in db.execute(" UNION ".join(selects)).fetchall()}
+    return any(topic_id in unnamed for topic_id, _ in names)
+
+
 def _write_tables(
     db: duckdb.DuckDBPyConnection, job: Job, chunks: list[Path], examined: list[Chunk], output: Path
 ) -> None:

@@ -38,6 +38,7 @@ MISSING = (
     "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
 )
 STATUS_FINDING, STATUS_UNREADABLE = 20, 21  # With the option fail=.
+COMPLETE_STATUSES = 0, STATUS_FINDING, STATUS_UNREADABLE  # tshark has read all of its input.
 WITHOUT_FRAMES = "-o", "kafka.cite_frames:FALSE"  # For input whose frames are not numbered as in the files.
 # The messages of tshark itself about a bad file. Its status does not tell them from others, such as a full disk.
 TRUNCATED = "cut short"
@@ -80,7 +81,7 @@ def check_presence(tshark: str, lines: list[str]) -> None:
 
 def tshark_problems(lines: list[str], status: int, files: list[Path]) -> list[Problem]:
     """Classifies the diagnostics of a run on `files`. The kind "tshark" is for those that are not about the input."""
-    has_failed, source, found = status not in (0, STATUS_FINDING, STATUS_UNREADABLE), describe(files), []
+    has_failed, source, found = status not in COMPLETE_STATUSES, describe(files), []
     for line in lines:
         text = re.sub(r'^The (standard input|file ".*")', "the file", line.removeprefix("tshark: "))
         if TRUNCATED in text:

@@ -12,18 +12,16 @@ import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import BrokenExecutor, CancelledError, Executor, ProcessPoolExecutor, as_completed
-from contextlib import contextmanager, suppress
-from pathlib import Path
+from contextlib import contextmanager
 from typing import Any
 
-import psutil
 from tqdm import tqdm
 
+from kafka_pcap import memory
 from kafka_pcap.console import Error, log
 
 BASE_MEMORY = 700 << 20  # Bytes to allow for Python, DuckDB and tshark, in addition to a chunk.
 WINDOW_SHARE = 0.85  # Of each further worker's memory. The rest covers the error in the estimate of a large window.
-CONTAINER_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
 WINDOWS_MAX = 61  # The limit of ProcessPoolExecutor.
 
 
@@ -39,19 +37,10 @@ def _start_worker() -> None:
     threading.Thread(target=_exit_with_parent, daemon=True).start()
 
 
-def available_memory() -> int:
-    """Returns the bytes that are available, or the limit of the container if that is lower."""
-    memory = psutil.virtual_memory().available
-    for path in CONTAINER_LIMITS:
-        with suppress(OSError, ValueError):
-            memory = min(memory, int(Path(path).read_bytes()))
-    return memory
-
-
 def default_count(chunk_cost: int) -> int:
     """Returns how many workers the cores and the available memory allow. `chunk_cost` is in bytes, with the overlap."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else min(os.cpu_count() or 1, WINDOWS_MAX)
-    return max(1, min(cores, available_memory() // (BASE_MEMORY + chunk_cost)))
+    return max(1, min(cores, memory.available() // (BASE_MEMORY + chunk_cost)))
 
 
 def window_size(count: int, chunk_cost: int) -> int:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, replace
 from pathlib import Path
 
-from kafka_pcap import captures, ingest, pipes, problems, workers
+from kafka_pcap import captures, ingest, memory, pipes, problems
 from kafka_pcap.compare import differences
 from kafka_pcap.compare.differences import Difference
 from kafka_pcap.compare.subjects import TABLES, Tables
@@ -37,17 +37,17 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def _scan(path: Path) -> captures.Capture:
     if path.is_dir():
         raise Error(f"{path} is a folder; give one capture, such as the result of mergecap")
-    if scanned := captures.scan_all([path], workers.available_memory()):
-        return scanned[0]
-    name = captures.label(path)
-    raise Error(f"{name}: compare needs a capture that fits in memory; select a period with editcap -A and -B")
+    return captures.scan_all([path])[0]
 
 
 def _read(capture: captures.Capture, args: argparse.Namespace, warnings: list[problems.Problem]) -> tuple[Tables, int]:
     """Returns the tables and the exit status. Adds to `warnings`."""
-    ran = whole.read(
-        Joined([capture]), args.tshark, ingest.tshark_arguments(args), dict.fromkeys(TABLES, ",format=json")
-    )
+    options = dict.fromkeys(TABLES, ",format=json")
+    try:
+        ran = whole.read(Joined([capture]), args.tshark, ingest.tshark_arguments(args), options)
+    except memory.OutOfMemory as error:
+        remedy = "compare needs a capture that fits in memory, so select a period with editcap -A and -B"
+        raise Error(f"{captures.label(capture.path)}: {error}; {remedy}") from error
     tables, name = {table: ran.rows(table) for table in TABLES}, captures.label(capture.path, is_short=True)
     warnings.extend(
         replace(each, source=name) for each in ran.problems if each.severity != "note" or each.kind == "remedy"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The commands summary, findings, measurements and timeline, which print the plugin's tables of the same names.
 
-The plugin prints the table of one file. Several files that fit in memory are joined, and anything else is ingested.
-In those two cases, the rows get the names of their files and are printed here.
+The plugin prints the table of one file. Several files are joined. Files that cannot be joined are ingested, and so is
+any input on which tshark runs out of memory. Then the rows get the names of their files and are printed here.
 """
 
 import argparse
@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from kafka_pcap import captures, ingest, pipes, plugin, problems, rings, sql
+from kafka_pcap import captures, chunks, ingest, memory, pipes, plugin, problems, rings, sql
 from kafka_pcap.console import Error, Unreadable, log, printable, use_utf8_output
 from kafka_pcap.findings import ADDED_COLUMNS, SEVERITIES, Finding, combine
 from kafka_pcap.joined import Joined, join
@@ -142,26 +142,47 @@ class Command:
 
     def _print_files(self, inputs: list[Path], args: argparse.Namespace) -> int:
         paths, found = ingest.find_captures(inputs)
-        scanned = captures.scan_all(paths, ingest.window_size(args))
-        if scanned and len(scanned) == 1:
-            return self._print_whole(Joined(scanned), args, found)
-        groups: list[Joined] = []
-        if scanned:
-            found += rings.check_files(scanned) + [each.problem for each in scanned if each.problem and not each.spans]
-            groups, reason = join([each for each in scanned if each.spans])
-            if reason:
-                log(f"note: the files are examined separately, because {reason}")
-            if any(len(group.lanes) > 1 for group in groups) and (len(groups) == 1 or self.table == "summary"):
-                text = "files that overlap in time were merged, so findings may be wrong if their clocks differ"
-                found.append(
-                    Problem("warning", "merged-clocks", text, "kafka-pcap report examines each host separately")
-                )
-            if len(groups) == 1 and self.table in ("findings", "timeline"):
-                return self._print_joined(groups[0], args, found)
-            if len(groups) == 1:
-                return self._print_whole(groups[0], args, found)
-            if groups and self.table == "summary":
-                return self._print_each(groups, args, found)
+        scanned = captures.scan_all(paths)
+        cost = sum(span.cost for capture in scanned for span in capture.spans if span.header)
+        if args.window_size and cost > args.window_size:
+            return self._print_ingested(inputs, [], args)
+        groups = [Joined(scanned)] if len(scanned) == 1 else self._join(scanned, found)
+        if len(groups) > 1 and self.table != "summary":
+            return self._print_ingested(inputs, groups, args)
+        try:
+            return self._print_groups(groups, args, found, has_several_files=len(scanned) > 1)
+        except memory.OutOfMemory as error:
+            if reason := chunks.indivisible_reason(scanned, ingest.find_keylog(args) is not None):
+                raise Error(f"{error}, and {reason}; select a period with editcap -A and -B") from error
+            if args.window_size:
+                raise Error(f"{error}; use a smaller --window-size") from error
+            log(f"note: {error}, so the input cannot be read in one pass")
+        args.window_size = ingest.window_size(args)  # Keeps ingest from trying one pass too.
+        return self._print_ingested(inputs, groups, args)
+
+    def _join(self, scanned: list[captures.Capture], found: list[Problem]) -> list[Joined]:
+        """Returns the groups of files that can be read as one capture. Adds to `found`."""
+        found += rings.check_files(scanned) + [each.problem for each in scanned if each.problem and not each.spans]
+        groups, reason = join([each for each in scanned if each.spans])
+        if reason:
+            log(f"note: the files are examined separately, because {reason}")
+        if any(len(group.lanes) > 1 for group in groups):
+            text = "files that overlap in time were merged, so findings may be wrong if their clocks differ"
+            found.append(Problem("warning", "merged-clocks", text, "kafka-pcap report examines each host separately"))
+        return groups
+
+    def _print_groups(
+        self, groups: list[Joined], args: argparse.Namespace, found: list[Problem], has_several_files: bool
+    ) -> int:
+        """Reads each group in one pass. Raises OutOfMemory before anything is printed."""
+        if len(groups) > 1:
+            return self._print_each(groups, args, found)
+        if has_several_files and self.table in ("findings", "timeline"):
+            return self._print_joined(groups[0], args, found)
+        return self._print_whole(groups[0], args, found)
+
+    def _print_ingested(self, inputs: list[Path], groups: list[Joined], args: argparse.Namespace) -> int:
+        """Ingests the inputs into a temporary folder. `groups` show which files follow each other."""
         self._check_mergeable(args)
         selections = {self.table: _options(args, *SELECTIONS), "findings": _options(args, *SELECTIONS, "merge")}
         with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as temporary:
@@ -184,9 +205,9 @@ class Command:
     def _print_each(self, groups: list[Joined], args: argparse.Namespace, found: list[Problem]) -> int:
         """Prints a table for each group under a heading, or the rows of all with their first `file`."""
         rows, statuses = [], set[int]()
-        for group in groups:
+        runs = [self._read(group, args, "text" if args.format == "text" else "json") for group in groups]
+        for group, ran in zip(groups, runs, strict=True):
             name = rings.describe(group.files)
-            ran = self._read(group, args, "text" if args.format == "text" else "json")
             if args.format == "text":
                 sql.write_lines([""] * bool(statuses) + [f"== {printable(name)}"])
                 sys.stdout.write(ran.outputs[self.table].decode())

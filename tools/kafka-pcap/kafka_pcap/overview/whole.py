@@ -2,18 +2,16 @@
 """Runs tshark on a whole capture."""
 
 import json
-import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import IO
 
 from tqdm import tqdm
 
-from kafka_pcap import captures, plugin, problems, remedies
+from kafka_pcap import captures, memory, plugin, problems, remedies
 from kafka_pcap.console import Error
 from kafka_pcap.joined import Joined
 from kafka_pcap.parquet import Row
@@ -68,7 +66,7 @@ def _file_problems(source: Joined, failure: str | None, of_tshark: list[Problem]
 
 
 def run(source: Joined, tshark: str, arguments: remedies.Arguments, tables: dict[str, str]) -> Run:
-    """Runs tshark once. Raises Error if it or the plugin is missing, or if it was killed.
+    """Runs tshark once. Raises OutOfMemory, or Error if it or the plugin is missing or it has crashed.
 
     `tables` has the options of each table, each after a comma.
     """
@@ -76,25 +74,19 @@ def run(source: Joined, tshark: str, arguments: remedies.Arguments, tables: dict
     by_path = any(span.is_read_by_path for span in source.captures[0].spans)
     command = [plugin.find_tshark(tshark), "-n", "-q", "-r", str(source.files[0].absolute()) if by_path else "-"]
     command += arguments + plugin.WITHOUT_FRAMES * is_joined
-    with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder, tempfile.TemporaryFile() as stderr:
+    with tempfile.TemporaryDirectory(prefix="kafka-pcap-") as folder:
         for name, options in (tables | {"warnings": ",format=json"}).items():
             command += ["-z", f"kafka,{name}{options},output={plugin.quote(Path(folder, name))}"]
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=stderr, stderr=stderr)
-        assert process.stdin
-        try:
+        log = Path(folder, "tshark.log")
+        with memory.watched_tshark(command, log) as process:
+            assert process.stdin
             plugin.check_version(tshark)  # While the other tshark starts.
             failure = None if by_path else _feed(source, process.stdin)
-            with suppress(OSError):
-                process.stdin.close()
-            status = process.wait()
-        finally:
-            process.kill()
-            process.wait()
-        stderr.seek(0)
-        lines = plugin.diagnostics(stderr.read())
+        status = process.returncode
+        lines = plugin.diagnostics(log.read_bytes())
         plugin.check_presence(tshark, lines)
         if status < 0:
-            raise Error(f"tshark ended with signal {-status}, as when memory runs out")
+            raise Error(f"tshark ended with signal {-status}")
         outputs = {name: path.read_bytes() if (path := Path(folder, name)).exists() else b"" for name in tables}
         found = problems.read_table(Path(folder, "warnings"))
     if is_joined:

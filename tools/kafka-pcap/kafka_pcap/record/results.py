@@ -7,8 +7,7 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
-from kafka_pcap import captures, problems, remedies, workers
-from kafka_pcap.captures import PACKET_COST
+from kafka_pcap import captures, problems, remedies
 from kafka_pcap.console import Error, log, plural
 from kafka_pcap.joined import Joined
 from kafka_pcap.overview import whole
@@ -30,7 +29,6 @@ REMEDIES = {
 }
 # The kinds of warnings whose remedy does not apply, because the recording has the ports and the keys.
 IRRELEVANT_REMEDIES = ("no-messages", "unrecognized-bytes", "tls-no-keys", "only-tls")
-TLS_COST = 3  # The bytes that tshark keeps for each byte that it decrypts.
 MAX_WARNINGS = 10
 QUIET_TIME = 20  # Seconds without any packet, until the user is warned.
 MAX_CHECK_INTERVAL = 60  # Seconds.
@@ -131,9 +129,6 @@ def print_findings(tshark: str, capture: Path, connections: Connections, ports: 
     arguments = ("-o", f"kafka.tcp.ports:{','.join(map(str, used))}") if used else ()
     options = ["-r", str(capture), "-n", "-q", "-z", "kafka,findings", *arguments]
     try:
-        cost = capture.stat().st_size * TLS_COST + connections.packet_count * PACKET_COST
-        if cost > workers.available_memory() // 2:
-            raise Error("too little memory")
         log("checking the capture; Ctrl+C skips this")
         _run_findings(tshark, capture, arguments, ports)
     except (Error, OSError, KeyboardInterrupt) as error:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from tqdm import tqdm
 
-from kafka_pcap import files, ingest, plugin, workers
+from kafka_pcap import files, ingest, memory, plugin
 from kafka_pcap.captures import PACKET_COST
 from kafka_pcap.console import Error, log, plural
 from kafka_pcap.ports import configured_ports
@@ -101,7 +101,7 @@ def run(args: argparse.Namespace) -> int:
     plugin.check_version(args.tshark)
     plugin.columns(args.tshark, "findings", arguments)  # Checks the installation and the preferences.
     tshark = [plugin.find_tshark(args.tshark), *arguments]
-    available = workers.available_memory()
+    available = memory.available()
     _check_memory(available, source.stat().st_size, 0)
     gc.disable()  # It would spend more time on the millions of packets than all the rest.
     with files.interruptible(), findings.examine(tshark, source) as original_findings:
