@@ -159,6 +159,26 @@ def test_without_a_fallback_nothing_is_printed(limited, fragments: Fragments, ar
     assert "memory" in result.stderr and advice in result.stderr.splitlines()[-1]
 
 
+def test_the_status_of_a_finding_does_not_hide_a_failed_allocation(scratch: Path) -> None:
+    """tshark prints the tables so far, and with fail=, the plugin replaces its status."""
+    command = ["sh", "-c", "echo 'tshark: Out Of Memory.' >&2; exit 20"]
+    with pytest.raises(memory.OutOfMemory), memory.watched_tshark(command, scratch / "log"):
+        pass
+
+
+def test_a_chunk_that_lacked_memory_beside_the_pass_is_repeated(installed: Path, scratch: Path) -> None:
+    script = scratch / "tshark"
+    script.write_text(f"""#!/bin/sh
+        case $* in *messages.csv*) mkdir "$0.killed" 2>/dev/null && kill -KILL $$ ;; esac
+        exec '{installed}' "$@"
+    """)
+    script.chmod(0o755)
+    options = "--chunk-size=150K", "--overlap=20K", "--workers=1", f"--tshark={script}"
+    result = kafka_pcap("ingest", LOST, "-o", scratch / "out", *options)
+    assert (scratch / "tshark.killed").exists()
+    assert result.status == 0 and "memory" not in result.stderr
+
+
 def test_the_usage_of_a_container_counts(scratch: Path, monkeypatch) -> None:
     """The page cache can be reclaimed, except for files in tmpfs."""
     monkeypatch.setattr(memory, "CONTAINERS", [(scratch, *memory.CONTAINERS[0][1:])])

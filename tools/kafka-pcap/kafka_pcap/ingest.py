@@ -197,7 +197,10 @@ def _decode(
 
         def attempt(arguments: remedies.Arguments) -> tuple[tuple[Job, list[Problem]], list[Problem]]:
             tried = replace(job, arguments=arguments)
-            failures = _convert_missing(pool, "Decoding", tried, _single_passes(chunks, args) + chunks)
+            passes = _single_passes(chunks, args)
+            failures = _convert_missing(pool, "Decoding", tried, passes + chunks)
+            if passes and any(each.kind == "out-of-memory" for each in failures):  # A pass may have taken the memory.
+                failures = _convert_missing(pool, "Decoding", tried, chunks)
             remediable = chunks if args.is_temporary else []  # Otherwise, a later run must find the same chunks.
             return (tried, failures), [each for chunk in remediable for each in tried.problems(chunk)]
 

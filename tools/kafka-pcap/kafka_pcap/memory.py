@@ -97,7 +97,7 @@ def watched_tshark(command: list[str], log: Path) -> Iterator[subprocess.Popen[b
             ended.set()
             process.kill()
             process.communicate()
-    has_failed = process.returncode not in plugin.COMPLETE_STATUSES
+    has_failed = process.returncode != 0  # With fail=, the plugin replaces the status of a failure too.
     was_denied = has_failed and any(map(FAILED_ALLOCATION.search, plugin.diagnostics(log.read_bytes())))
     if was_stopped.result() or was_denied:
         raise OutOfMemory("tshark ran out of memory")

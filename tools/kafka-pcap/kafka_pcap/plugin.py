@@ -38,7 +38,7 @@ MISSING = (
     "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
 )
 STATUS_FINDING, STATUS_UNREADABLE = 20, 21  # With the option fail=.
-COMPLETE_STATUSES = 0, STATUS_FINDING, STATUS_UNREADABLE  # tshark has read all of its input.
+COMPLETE_STATUSES = 0, STATUS_FINDING, STATUS_UNREADABLE  # tshark has reached its end and printed the tables.
 WITHOUT_FRAMES = "-o", "kafka.cite_frames:FALSE"  # For input whose frames are not numbered as in the files.
 # The messages of tshark itself about a bad file. Its status does not tell them from others, such as a full disk.
 TRUNCATED = "cut short"
