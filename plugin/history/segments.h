@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Passes the TCP segments of the first pass to the trackers, at once or after deferring them (net/deferred/deferred.h).
- */
+/* Passes the TCP segments of the first pass to the trackers, at once or later (net/deferred/deferred.h). */
 #ifndef KAFKA_HISTORY_SEGMENTS_H
 #define KAFKA_HISTORY_SEGMENTS_H
 

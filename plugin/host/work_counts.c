@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #include "history/inference.h"
+#include "net/deferred/journal.h"
+#include "net/track/assign.h"
 #include "payload/budget.h"
 #include "wire/record/reader.h"
 #include "wire/walk.h"
@@ -30,6 +32,8 @@ static void write_work(void)
         fprintf(file, "reader_checksums %" PRIu64 "\n", kafka_reader_checksums);
         fprintf(file, "reader_decompressions %" PRIu64 "\n", kafka_reader_decompressions);
         fprintf(file, "walks %" PRIu64 "\n", kafka_walk_count);
+        fprintf(file, "tracked_connections %" PRIu64 "\n", kafka_tracked_connections);
+        fprintf(file, "stored_segments %" PRIu64 "\n", kafka_stored_segments);
         fclose(file);
     }
 }

@@ -64,8 +64,7 @@ struct kafka_broker_peer {
     uint32_t checked_frame;      /* private to history/cluster/evidence.c */
 };
 
-/* Allocates empty state that lives as long as `scope`. */
-/* Allocates an empty set that lives as long as `scope`. The port of each broker will be followed in `deferred`. */
+/* Allocates empty state that lives as long as `scope`. The port of each broker will be followed in `deferred`. */
 struct kafka_brokers *kafka_brokers_new(wmem_allocator_t *scope, struct kafka_deferred *deferred);
 
 /* Returns an advertised host and port in the form of kafka_broker.listener, or NULL if either is invalid. */

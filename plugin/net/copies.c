@@ -82,8 +82,7 @@ static bool is_client(const struct kafka_tcp_flow *one, const struct kafka_tcp_f
                             MAX(kafka_tcp_peer(one)->sender.port, kafka_tcp_peer(other)->sender.port);
 }
 
-/* Returns whether a segment of `flow` was seen before. Stricter without timestamps, because bytes may match by chance.
- */
+/* Returns whether a segment of `flow` was seen before. Without timestamps, the bytes may match by chance. */
 static bool is_same_segment(const struct stored *first, const struct kafka_tcp_flow *flow,
                             const struct kafka_tcp_segment *segment)
 {

@@ -272,7 +272,6 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     if (kafka_is_inside_record()) {
         return call_data_dissector(tvb, pinfo, tree);
     }
-    kafka_field_groups_update(pinfo, tree);
     if (header_size == 0) {
         proto_item *root = proto_tree_add_item(tree, proto_kafka, tvb, 0, -1, ENC_NA);
         kafka_expert_add(pinfo, root, &ei_unknown);
@@ -310,6 +309,7 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     set_columns(&chunk, pinfo, col_get_writable(pinfo->cinfo, COL_INFO) || (kafka_tree_is_visible(tree)));
     const proto_item *previous = kafka_tree_last_item(tree);
     bool is_changed = kafka_hide_unprinted(pinfo, tree);
+    kafka_field_groups_update(pinfo, tree);
     TRY
     {
         show_chunk(&chunk, pinfo, tree);

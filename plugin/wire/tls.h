@@ -45,8 +45,7 @@ static inline bool kafka_tls_is_data(const uint8_t *header)
     return header[0] == KAFKA_TLS_DATA && kafka_tls_record_length(header) > max_control_length;
 }
 
-/* The head of a record: its header and the next four bytes, which hold an alert or the header of a handshake message.
- */
+/* A record's header and the next four bytes, which hold an alert or the header of a handshake message. */
 struct kafka_tls_head {
     uint8_t bytes[KAFKA_TLS_HEADER_SIZE + 4];
     uint8_t size;

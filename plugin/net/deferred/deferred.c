@@ -47,7 +47,7 @@ static kafka_wmem_result free_deferred(wmem_allocator_t *scope G_GNUC_UNUSED, wm
 {
     struct kafka_deferred *deferred = context;
 
-    /* Only the lists have the records whose endpoints were reused. */
+    /* Only the lists have the records whose endpoints were reused. Each is in two lists, and can be ended twice. */
     for (unsigned port = 0; port < PORT_COUNT && deferred->has_records; port++) {
         struct kafka_deferred_record *record = deferred->newest[port];
         for (; record != NULL; record = older_on_port(record, (uint16_t)port)) {
@@ -92,7 +92,8 @@ static struct kafka_deferred_record *record_of(const struct kafka_deferred *defe
 }
 
 static struct kafka_deferred_record *add_record(struct kafka_deferred *deferred,
-                                                const struct kafka_tcp_segment *segment, uint32_t first_frame)
+                                                const struct kafka_tcp_segment *segment,
+                                                struct kafka_deferred_record *replaced)
 {
     struct kafka_deferred_record *record = wmem_new(deferred->tracked->scope, struct kafka_deferred_record);
 
@@ -100,7 +101,8 @@ static struct kafka_deferred_record *add_record(struct kafka_deferred *deferred,
         .ends = {segment->source, segment->destination},
         .older = {deferred->newest[segment->source.port], deferred->newest[segment->destination.port]},
         .sibling = record,
-        .first_frame = first_frame,
+        .replaced = replaced,
+        .first_frame = replaced != NULL ? replaced->first_frame : segment->at.frame,
     };
     deferred->newest[segment->source.port] = record;
     deferred->newest[segment->destination.port] = record;
@@ -164,21 +166,32 @@ static void replay_all(const struct kafka_deferred *deferred, GSequence *queue)
     tracked->pause_frame = pause_frame;
 }
 
-/* Marks a deferred record and its deferred siblings as tracked, and adds them to the queue of replay_all(). */
+/*
+ * Marks a deferred record as tracked, and adds it to the queue of replay_all(). Does the same for the earlier
+ * connections between its endpoints, because the tracker takes the one that it sees last for the current one.
+ */
+static void enqueue_with_predecessors(GSequence *queue, struct kafka_deferred_record *record)
+{
+    while (record != NULL) {
+        if (record->state == KAFKA_DEFERRED) {
+            const struct replayed replayed = {record, {record->journal, record->ends, 0}};
+            record->state = KAFKA_TRACKED;
+            g_sequence_insert_sorted(queue, g_memdup2(&replayed, sizeof replayed), compare_next, NULL);
+        }
+        record = g_steal_pointer(&record->replaced);
+    }
+}
+
+/* Enqueues a record and its siblings. Removes the links between them, so that each is walked only once. */
 static void enqueue(GSequence *queue, struct kafka_deferred_record *record)
 {
     struct kafka_deferred_record *each = record;
 
-    if (record->state != KAFKA_DEFERRED) {
-        return;
-    }
     do {
-        if (each->state == KAFKA_DEFERRED) {
-            const struct replayed replayed = {each, {each->journal, each->ends, 0}};
-            each->state = KAFKA_TRACKED;
-            g_sequence_insert_sorted(queue, g_memdup2(&replayed, sizeof replayed), compare_next, NULL);
-        }
-        each = each->sibling;
+        struct kafka_deferred_record *next = each->sibling;
+        each->sibling = each;
+        enqueue_with_predecessors(queue, each);
+        each = next;
     } while (each != record);
 }
 
@@ -213,9 +226,9 @@ void kafka_deferred_resume(struct kafka_deferred *deferred, const struct kafka_t
     if (record == NULL) {
         return;
     }
-    for (unsigned side = 0; side < 2 && extent == KAFKA_RESUME_PORT; side++) {
+    for (unsigned side = 0; side < 2; side++) {
         bool may_be_server = !record->has_client || side != record->client;
-        if (may_be_server) {
+        if (extent == KAFKA_RESUME_PORT && may_be_server) {
             kafka_deferred_follow_port(deferred, record->ends[side].port);
         }
     }
@@ -249,7 +262,9 @@ static void remember_segment(struct kafka_deferred *deferred, struct kafka_defer
 
     if (is_early || (segment->flags & KAFKA_TCP_SYN) != 0) {
         *recent_slot(deferred, segment) = (struct recent){kafka_sighting_of(segment), record};
-        record->sightings += is_early;
+    }
+    if (is_early) {
+        record->sightings++;
     }
 }
 
@@ -350,14 +365,14 @@ static bool has_followed_port(struct kafka_deferred *deferred, const struct kafk
 bool kafka_deferred_admit(struct kafka_deferred *deferred, const struct kafka_tcp_segment *segment)
 {
     struct kafka_deferred_record *record = record_of(deferred, segment);
-    uint32_t first_frame = record != NULL ? record->first_frame : segment->at.frame;
+    struct kafka_deferred_record *replaced = NULL;
 
     if (record != NULL && kafka_deferred_is_reused(record, segment)) {
         g_hash_table_remove(deferred->records, record);
-        record = NULL;
+        replaced = g_steal_pointer(&record);
     }
     if (record == NULL && !has_followed_port(deferred, segment)) {
-        record = add_record(deferred, segment, first_frame);
+        record = add_record(deferred, segment, replaced);
     }
     if (record == NULL || record->state == KAFKA_TRACKED) {
         track_sibling(deferred, segment);
@@ -407,7 +422,10 @@ uint64_t kafka_deferred_count_tls(const struct kafka_deferred *deferred, uint16_
 
     for (; record != NULL; record = older_on_port(record, port)) {
         bool is_server_port = record->ends[!kafka_deferred_client(record)].port == port;
-        count += is_server_port && record->is_tls && record->state != KAFKA_TRACKED && !record->is_counted_elsewhere;
+        bool is_counted = record->state == KAFKA_TRACKED || record->is_counted_elsewhere;
+        if (is_server_port && record->is_tls && !is_counted) {
+            count++;
+        }
     }
     return count;
 }

@@ -6,8 +6,8 @@
  * configured or conventional, a broker advertises it, or a Kafka request goes to it.
  *
  * Every other connection is deferred: its segments are stored in a journal. When a port becomes followed, the journals
- * of its connections are replayed in capture order, which gives the state that tracking them would have given. They are
- * replayed together, because the connections to one server share state (struct kafka_tcp_source).
+ * of its connections are replayed through the trackers. They are merged in capture order, because the connections to
+ * one server share state (struct kafka_tcp_source).
  *
  * A single connection is replayed and tracked if it is a leg or half of a tracked one (address translation), if its TLS
  * handshake may have failed, or on request.
@@ -46,7 +46,7 @@ enum kafka_resumption {
 void kafka_deferred_resume(struct kafka_deferred *deferred, const struct kafka_tcp_segment *segment,
                            enum kafka_resumption extent);
 
-/* Returns whether a segment that was not admitted follows a gap in a client's first data, which may be a request. */
+/* Returns whether the start of a possible request is missing before a segment that was not admitted. */
 bool kafka_deferred_follows_gap(const struct kafka_deferred *deferred, const struct kafka_tcp_segment *segment);
 
 /* Returns the first frame of a deferred or ignored connection between two endpoints, or 0 if there is none. */

@@ -35,6 +35,8 @@ struct entry {
     unsigned has_excerpts : 1; /* their size, and then their bytes */
 };
 
+uint64_t kafka_stored_segments;
+
 /* Rounds a size up by at most an eighth. That makes appending linear, and wastes little in a short journal. */
 static size_t capacity_for(size_t size)
 {
@@ -86,6 +88,7 @@ void kafka_journal_append(struct kafka_journal **journal, const struct kafka_tcp
         .has_excerpts = excerpts->len > 0,
     };
 
+    kafka_stored_segments++;
     put(journal, &entry, sizeof entry);
     if (entry.has_captured) {
         put(journal, &segment->captured, sizeof segment->captured);

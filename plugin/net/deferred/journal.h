@@ -8,6 +8,9 @@
 /* A single allocation; release it with g_free(). NULL is an empty journal. */
 struct kafka_journal;
 
+/* Number of segments that this process has stored, for tests. */
+extern uint64_t kafka_stored_segments;
+
 /* Appends a segment that was sent by side 0 or 1 of the connection. The journal may move. */
 void kafka_journal_append(struct kafka_journal **journal, const struct kafka_tcp_segment *segment, unsigned side,
                           const GByteArray *excerpts);

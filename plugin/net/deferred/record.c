@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A connection is clearly not Kafka in two cases. Its Client Hello offers HTTP. Or each side begins with bytes that
- * cannot lead to Kafka: a broker would close such a connection without an answer.
+ * A connection is clearly not Kafka in two cases. Its Client Hello offers HTTP, and the server accepts that hello. Or
+ * each side begins with bytes that cannot lead to Kafka: a broker would close such a connection without an answer.
  */
 #include "net/deferred/record.h"
 
@@ -18,6 +18,7 @@ struct kafka_deferred_data {
     bool has_data[2];
     bool is_foreign[2]; /* the first bytes cannot lead to Kafka */
     bool has_tls_data[2];
+    bool offers_http;     /* in the Client Hello */
     bool is_in_handshake; /* of TLS: it has begun, and the server has not answered encrypted data of the client */
 };
 
@@ -105,13 +106,18 @@ bool kafka_deferred_may_fail(const struct kafka_deferred_record *record, const s
            kafka_tls_record_length(last) == KAFKA_TLS_ALERT_SIZE;
 }
 
+static bool starts_with_handshake(const struct kafka_tcp_segment *segment)
+{
+    return kafka_is_tls_record(segment->payload, segment->captured) && segment->payload[0] == KAFKA_TLS_HANDSHAKE;
+}
+
 /* Looks for a TLS record at the start of a segment, as net/track/content.c does. */
 static void detect_tls(struct kafka_deferred_record *record, const struct kafka_tcp_segment *segment, unsigned side)
 {
     if (record->is_tls || !kafka_is_tls_record(segment->payload, segment->captured)) {
         return;
     }
-    bool is_handshake = segment->payload[0] == KAFKA_TLS_HANDSHAKE;
+    bool is_handshake = starts_with_handshake(segment);
     if (is_handshake && !record->has_client) {
         set_client(record, side);
     }
@@ -129,6 +135,21 @@ static void track_tls_data(const struct kafka_deferred_record *record, unsigned 
     }
 }
 
+/* Tracks the first bytes of a side. Returns false if the connection is clearly not Kafka. */
+static bool track_opening(const struct kafka_deferred_record *record, const struct kafka_tcp_segment *segment,
+                          unsigned side)
+{
+    struct kafka_deferred_data *data = record->data;
+
+    if (side == record->client) {
+        data->offers_http = kafka_tls_offers_http(segment->payload, segment->captured);
+    } else if (data->offers_http && starts_with_handshake(segment)) {
+        return false;
+    }
+    data->is_foreign[side] = !may_lead_to_kafka(segment->payload, segment->captured);
+    return !data->is_foreign[0] || !data->is_foreign[1];
+}
+
 /* Selects the excerpts of a segment with data. Returns false if the connection is clearly not Kafka. */
 static bool track_payload(struct kafka_deferred_record *record, const struct kafka_tcp_segment *segment, unsigned side,
                           GByteArray *excerpts)
@@ -144,12 +165,9 @@ static bool track_payload(struct kafka_deferred_record *record, const struct kaf
         state->origin = state->has_handshake ? record->origins[side] : segment->sequence;
     }
     detect_tls(record, segment, side);
-    if (state->has_handshake && kafka_excerpts_offset(state, segment) == 0) {
-        data->is_foreign[side] = !may_lead_to_kafka(segment->payload, segment->captured);
-        if ((data->is_foreign[0] && data->is_foreign[1]) ||
-            kafka_tls_offers_http(segment->payload, segment->captured)) {
-            return false;
-        }
+    bool is_opening = state->has_handshake && kafka_excerpts_offset(state, segment) == 0;
+    if (is_opening && !track_opening(record, segment, side)) {
+        return false;
     }
     if (kafka_excerpts_select(excerpts, state, segment)) {
         track_tls_data(record, side);

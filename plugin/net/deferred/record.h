@@ -12,6 +12,7 @@ struct kafka_deferred_record {
     struct kafka_endpoint ends[2];          /* the key of the record, so it must come first */
     struct kafka_deferred_record *older[2]; /* the previous record with the same port, or NULL */
     struct kafka_deferred_record *sibling;  /* a ring of the legs and halves of one connection; itself if it is alone */
+    struct kafka_deferred_record *replaced; /* the one that had these endpoints before it, or NULL */
     struct kafka_journal *journal;
     struct kafka_deferred_data *data; /* NULL until there is a payload */
     uint32_t origins[2];              /* sequence number of the first byte, according to the handshake */
@@ -39,7 +40,7 @@ unsigned kafka_deferred_client(const struct kafka_deferred_record *record);
 /* Returns whether a segment is the SYN of another connection between the same endpoints. */
 bool kafka_deferred_is_reused(const struct kafka_deferred_record *record, const struct kafka_tcp_segment *segment);
 
-/* Returns whether a segment, which has not been added yet, follows a gap in first data of an unknown protocol. */
+/* Returns whether a part of the client's first data, which may be Kafka, is missing before a segment not yet added. */
 bool kafka_deferred_lacks_opening(const struct kafka_deferred_record *record, const struct kafka_tcp_segment *segment);
 
 /* Returns whether a segment, which has not been added yet, may end a TLS handshake with a failure. */

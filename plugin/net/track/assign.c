@@ -17,6 +17,8 @@
 /* Maximum plausible unacknowledged bytes. This exceeds Linux's default limits for the socket buffers. */
 #define MAX_IN_FLIGHT (INT64_C(16) * 1024 * 1024)
 
+uint64_t kafka_tracked_connections;
+
 /* Returns by how many bytes a sequence number precedes (negative) or follows those of the flow, or else 0. */
 static int64_t distance_from(const struct kafka_tcp_flow *flow, uint32_t sequence)
 {
@@ -82,9 +84,12 @@ static bool is_missing_half(const struct kafka_tcp_flow *flow, const struct kafk
         return false;
     }
     int64_t unacknowledged = peer->sent.end - kafka_tcp_offset(peer, segment->acknowledgment);
-    return flow->has_origin ? unacknowledged >= -1 && unacknowledged <= MAX_IN_FLIGHT &&
-                                  ABS(kafka_tcp_offset(flow, segment->sequence) - flow->sent.end) <= MAX_IN_FLIGHT
-                            : unacknowledged == 0;
+    if (!flow->has_origin) {
+        return unacknowledged == 0;
+    }
+    int64_t distance = kafka_tcp_offset(flow, segment->sequence) - flow->sent.end;
+    bool fits_peer = unacknowledged >= -1 && unacknowledged <= MAX_IN_FLIGHT;
+    return fits_peer && ABS(distance) <= MAX_IN_FLIGHT;
 }
 
 /*
@@ -167,6 +172,7 @@ static struct kafka_tcp_flow *add_connection(struct kafka_tcp_connections *all, 
     kafka_sources_set_sender(&tcp->flows[0], &segment->source);
     kafka_sources_set_sender(&tcp->flows[1], &segment->destination);
     insert_in_order(all, tcp);
+    kafka_tracked_connections++;
     return &tcp->flows[0];
 }
 

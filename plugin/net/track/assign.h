@@ -5,6 +5,9 @@
 
 #include "net/connections.h"
 
+/* Number of connections that this process has tracked, for tests. */
+extern uint64_t kafka_tracked_connections;
+
 /*
  * Returns the flow that a segment belongs to, and adds a connection if necessary. The two directions of a redirected
  * connection form one record, although they name different servers.

@@ -5,8 +5,7 @@
 
 #include "net/connections.h"
 
-/* Returns whether a segment with data was sent after all previous ones, and if so, records it. False for a duplicate.
- */
+/* Returns whether data was sent after all previous data, and if so, records it. False for a duplicate. */
 bool kafka_delivery_track_newest(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
                                  struct kafka_tcp_span span);
 
@@ -21,8 +20,7 @@ void kafka_delivery_track_loss(struct kafka_tcp_flow *flow, const struct kafka_t
 /* Starts or extends the timing of a burst. Call after a segment with new data was added to the sent bytes. */
 void kafka_delivery_track_data(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment);
 
-/* Tracks the peer's segment that acknowledges the flow up to a stream offset. Call before that is applied to the flow.
- */
+/* Tracks the peer's ACK of the flow up to a stream offset. Call before that is applied to the flow. */
 void kafka_delivery_track_ack(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *ack, int64_t acknowledged);
 
 /* Tracks the window that a segment of the flow advertises. */
