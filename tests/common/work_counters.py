@@ -44,3 +44,9 @@ def count_work(path: Path, *args: str, **kwargs) -> dict[str, int]:
 def count_walks(path: Path, *args: str, **kwargs) -> int:
     """Returns how many message bodies were walked, which is never zero."""
     return _read_counters(path, *args, **kwargs)["walks"]
+
+
+def count_tcp_work(path: Path, *args: str) -> tuple[int, int]:
+    """Returns the numbers of TCP connections that were tracked, and of segments that were stored for later."""
+    counters = _read_counters(path, *args, check_stderr=False)
+    return counters["tracked_connections"], counters["stored_segments"]

@@ -9,6 +9,7 @@ import pytest
 
 from tests.common.manifest import capture
 from tests.common.tshark import Tshark
+from tests.common.work_counters import count_walks
 
 UNCOMPRESSED = capture("java-4.4-produce-fetch-none")
 
@@ -65,3 +66,48 @@ def test_program_other_than_tshark(tshark: Tshark, scratch: Path, filter_: str) 
     other = Path(shutil.copy(original, scratch / "other"))
     args = ["-n", "-r", UNCOMPRESSED.path, "-Y", filter_]
     assert tshark.run(args, program=str(other)).text == tshark.run(args).text != ""
+
+
+def test_first_of_two_passes_shows_nothing() -> None:
+    """The first pass walks each message once, to track it. A display filter must not add a walk there."""
+    tracking = count_walks(UNCOMPRESSED.path, "-q", "-z", "io,phs")
+    options = "-Y", "kafka.topic_name", "-T", "fields", "-e", "kafka.partition_id"
+    assert tracking < count_walks(UNCOMPRESSED.path, *options) == count_walks(UNCOMPRESSED.path, "-2", *options)
+
+
+def run_with_lua_plugin(scratch: Path, script: str, *options: str) -> list[int]:
+    """Returns the numbers that a script prints after "found". Unlike with -X, the command line does not show it."""
+    folder = scratch / ".local/lib/wireshark/plugins"
+    folder.mkdir(parents=True)
+    (folder / "reader.lua").write_text(script)
+    text = Tshark(extra_env=(("HOME", str(scratch)),)).read(UNCOMPRESSED.path, options).text
+    return [int(line.split()[1]) for line in text.splitlines() if line.startswith("found ")]
+
+
+def test_lua_plugin_reads_fields_in_the_first_pass(tshark: Tshark, scratch: Path) -> None:
+    script = """
+        local partition = Field.new("kafka.partition_id")
+        local reader = Proto("reader", "Reader")
+        function reader.dissector(_, pinfo)
+            if not pinfo.visited and partition() then print("found " .. pinfo.number) end
+        end
+        register_postdissector(reader)
+        """
+    expected = [number for number, _, _ in tshark.columns(UNCOMPRESSED.path, ["-Y", "kafka.partition_id"])]
+    assert expected
+    assert run_with_lua_plugin(scratch, script, "-2", "-Y", "kafka.api_key") == expected
+
+
+def test_lua_plugin_registers_a_tap_mid_capture(tshark: Tshark, scratch: Path) -> None:
+    script = """
+        local first = Listener.new("frame")
+        function first.packet(pinfo)
+            if pinfo.number == 20 then
+                late = Listener.new("frame", "kafka.message_key")
+                function late.packet(found) print("found " .. found.number) end
+            end
+        end
+        """
+    expected = tshark.columns(UNCOMPRESSED.path, ["-Y", "kafka.message_key && frame.number > 20"])
+    assert expected
+    assert run_with_lua_plugin(scratch, script, "-Y", "kafka.api_key") == [number for number, _, _ in expected]
