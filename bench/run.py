@@ -53,6 +53,7 @@ class Mode:
 
 MODES = {
     "first-pass": Mode("first pass", {"large": 0.33, "small": 0.40}),
+    "list": Mode("packet list", {}),
     "topic": Mode("topic filter", {"large": 0.25, "small": 0.35}),
     "key": Mode("key filter", {"large": 0.50, "small": 0.50}),
     "fields": Mode("`-T fields`", {"large": 0.50, "small": 0.50}),
@@ -67,6 +68,8 @@ def mode_arguments(mode: str, capture: str) -> list[str]:
     match mode:
         case "first-pass":
             return ["-q", "-z", "io,phs"]
+        case "list":
+            return []
         case "topic":
             return ["-Y", f'kafka.topic_name == "{TOPICS[capture]}"']
         case "key":
@@ -334,13 +337,15 @@ def row(capture: str, name: str, costs: dict[tuple[str, str, str], Cost]) -> lis
     bases = [0.0 if mode.use_total_time else seconds for seconds in tcp.seconds]
     builtin_net, plugin_net = ([a - b for a, b in zip(side.seconds, bases, strict=False)] for side in (builtin, plugin))
     ratio = statistics.median(a / b for a, b in zip(plugin_net, builtin_net, strict=False))
+    total = statistics.median(a / b for a, b in zip(plugin.seconds, builtin.seconds, strict=False))
     return [
         mode.title + (" (total)" if mode.use_total_time else ""),
         capture,
         f"{statistics.median(tcp.seconds):.2f}",
         f"{statistics.median(builtin_net):.2f}",
         f"{statistics.median(plugin_net):.2f}",
-        f"**{ratio:.2f}**",
+        f"**{total:.2f}**",
+        f"{ratio:.2f}",
         f"{mode.targets[capture]:.2f}" if capture in mode.targets else "–",
         f"{builtin.memory():.0f}",
         f"{plugin.memory():.0f}",
@@ -351,7 +356,7 @@ def row(capture: str, name: str, costs: dict[tuple[str, str, str], Cost]) -> lis
 
 def table(captures: list[str], modes: list[str], costs: dict[tuple[str, str, str], Cost]) -> str:
     # fmt: off
-    header = ["mode", "capture", "TCP, s", "built-in, s", "plugin, s", "ratio", "target", "built-in, MiB",
+    header = ["mode", "capture", "TCP, s", "built-in, s", "plugin, s", "total", "ratio", "target", "built-in, MiB",
               "plugin, MiB", "memory vs. reassembly", "memory vs. TCP"]
     # fmt: on
     rows = [header, ["---"] * 2 + ["--:"] * (len(header) - 2)]
