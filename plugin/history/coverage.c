@@ -468,10 +468,14 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
     }
 }
 
+static void count_deferred_tls(void *context, uint16_t port)
+{
+    struct kafka_coverage *total = context;
+
+    add_to(&(struct counter){.total = total, .port = port}, &total->unread_tls, 1);
+}
+
 void kafka_coverage_count_deferred(const struct kafka_deferred *deferred, struct kafka_coverage *total)
 {
-    for (unsigned port = 0; port <= UINT16_MAX; port++) {
-        const struct counter counter = {.total = total, .port = (uint16_t)port};
-        add_to(&counter, &total->unread_tls, kafka_deferred_count_tls(deferred, counter.port));
-    }
+    kafka_deferred_for_each_tls(deferred, count_deferred_tls, total);
 }

@@ -123,7 +123,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
 
 struct kafka_deferred;
 
-/* Adds the TLS connections that are not tracked to `total`. Takes time linear in the ports and connections. */
+/* Adds the TLS connections that are not tracked to `total`. Takes time linear in the deferred connections. */
 void kafka_coverage_count_deferred(const struct kafka_deferred *deferred, struct kafka_coverage *total);
 
 #endif

@@ -24,7 +24,7 @@ typedef void kafka_first_payload_cb(packet_info *pinfo, const struct kafka_tcp_f
 /* Sets the function to call in the first pass before TCP dissects a connection's first payload, unless in a SYN. */
 void kafka_tcp_hook_on_first_payload(kafka_first_payload_cb *callback);
 
-/* Sets the function to call in the first pass after TCP and its subdissectors have seen a segment with data. */
+/* Sets the function to call in the first pass after TCP has dissected data on a connection without Kafka messages. */
 void kafka_tcp_hook_on_dissected(void (*callback)(packet_info *pinfo));
 
 /* Sets the function to call in every pass when a segment is finished, even by an exception. It must not throw. */

@@ -16,6 +16,8 @@
 /* Records to search for the other half of a redirected connection. Few hosts use one client port at the same time. */
 #define MAX_SEARCHED_RECORDS 8
 
+#define RECORDS_PER_BLOCK 256
+
 enum port_state { PORT_UNCHECKED, PORT_DEFERRED, PORT_FOLLOWED };
 
 /* One of the first segments of a connection that is not tracked. */
@@ -24,12 +26,19 @@ struct recent {
     struct kafka_deferred_record *record; /* NULL if the slot is empty */
 };
 
+/* Records are allocated together, which saves a header for each, and makes it fast to visit all. */
+struct block {
+    struct block *previous;
+    unsigned count;
+    struct kafka_deferred_record records[RECORDS_PER_BLOCK];
+};
+
 struct kafka_deferred {
     struct kafka_tcp_connections *tracked;
     kafka_replay_cb *replay;
     void *context;
-    GHashTable *records; /* set of the latest record between two endpoints */
-    bool has_records;
+    GHashTable *records;      /* set of the latest record between two endpoints */
+    struct block *last_block; /* NULL until there is a record */
     GByteArray *scratch;
     uint8_t port_states[PORT_COUNT];                  /* enum port_state */
     struct kafka_deferred_record *newest[PORT_COUNT]; /* list of the records with this port on either side */
@@ -47,11 +56,9 @@ static kafka_wmem_result free_deferred(wmem_allocator_t *scope G_GNUC_UNUSED, wm
 {
     struct kafka_deferred *deferred = context;
 
-    /* Only the lists have the records whose endpoints were reused. Each is in two lists, and can be ended twice. */
-    for (unsigned port = 0; port < PORT_COUNT && deferred->has_records; port++) {
-        struct kafka_deferred_record *record = deferred->newest[port];
-        for (; record != NULL; record = older_on_port(record, (uint16_t)port)) {
-            kafka_deferred_end(record, KAFKA_IGNORED);
+    for (struct block *block = deferred->last_block; block != NULL; block = block->previous) {
+        for (unsigned i = 0; i < block->count; i++) {
+            kafka_deferred_end(&block->records[i], KAFKA_IGNORED);
         }
     }
     g_hash_table_destroy(deferred->records);
@@ -91,11 +98,24 @@ static struct kafka_deferred_record *record_of(const struct kafka_deferred *defe
     return find_record(deferred, &segment->source, &segment->destination);
 }
 
+static struct kafka_deferred_record *allocate_record(struct kafka_deferred *deferred)
+{
+    struct block *block = deferred->last_block;
+
+    if (block == NULL || block->count == RECORDS_PER_BLOCK) {
+        block = wmem_new(deferred->tracked->scope, struct block);
+        block->previous = deferred->last_block;
+        block->count = 0;
+        deferred->last_block = block;
+    }
+    return &block->records[block->count++];
+}
+
 static struct kafka_deferred_record *add_record(struct kafka_deferred *deferred,
                                                 const struct kafka_tcp_segment *segment,
                                                 struct kafka_deferred_record *replaced)
 {
-    struct kafka_deferred_record *record = wmem_new(deferred->tracked->scope, struct kafka_deferred_record);
+    struct kafka_deferred_record *record = allocate_record(deferred);
 
     *record = (struct kafka_deferred_record){
         .ends = {segment->source, segment->destination},
@@ -107,7 +127,6 @@ static struct kafka_deferred_record *add_record(struct kafka_deferred *deferred,
     deferred->newest[segment->source.port] = record;
     deferred->newest[segment->destination.port] = record;
     g_hash_table_add(deferred->records, record);
-    deferred->has_records = true;
     return record;
 }
 
@@ -348,7 +367,7 @@ static void examine(struct kafka_deferred *deferred, struct kafka_deferred_recor
 /* Starts to track a deferred connection that is another leg or half of a tracked segment's. */
 static void track_sibling(struct kafka_deferred *deferred, const struct kafka_tcp_segment *segment)
 {
-    if (!deferred->has_records) {
+    if (deferred->last_block == NULL) {
         return;
     }
     struct kafka_deferred_record *sibling = find_sibling(deferred, NULL, segment);
@@ -415,17 +434,15 @@ uint32_t kafka_deferred_first_frame(const struct kafka_deferred *deferred, const
     return record != NULL ? record->first_frame : 0;
 }
 
-uint64_t kafka_deferred_count_tls(const struct kafka_deferred *deferred, uint16_t port)
+void kafka_deferred_for_each_tls(const struct kafka_deferred *deferred, kafka_port_cb *callback, void *context)
 {
-    const struct kafka_deferred_record *record = deferred->newest[port];
-    uint64_t count = 0;
-
-    for (; record != NULL; record = older_on_port(record, port)) {
-        bool is_server_port = record->ends[!kafka_deferred_client(record)].port == port;
-        bool is_counted = record->state == KAFKA_TRACKED || record->is_counted_elsewhere;
-        if (is_server_port && record->is_tls && !is_counted) {
-            count++;
+    for (const struct block *block = deferred->last_block; block != NULL; block = block->previous) {
+        for (unsigned i = 0; i < block->count; i++) {
+            const struct kafka_deferred_record *record = &block->records[i];
+            bool is_counted = record->state == KAFKA_TRACKED || record->is_counted_elsewhere;
+            if (record->is_tls && !is_counted) {
+                callback(context, record->ends[!kafka_deferred_client(record)].port);
+            }
         }
     }
-    return count;
 }

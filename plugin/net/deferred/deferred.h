@@ -53,7 +53,9 @@ bool kafka_deferred_follows_gap(const struct kafka_deferred *deferred, const str
 uint32_t kafka_deferred_first_frame(const struct kafka_deferred *deferred, const struct kafka_endpoint *one,
                                     const struct kafka_endpoint *other);
 
-/* Returns the number of TLS connections to a server port that are not tracked. */
-uint64_t kafka_deferred_count_tls(const struct kafka_deferred *deferred, uint16_t port);
+typedef void kafka_port_cb(void *context, uint16_t port);
+
+/* Calls `callback` with the server's port of each TLS connection that is not tracked, but not for its other legs. */
+void kafka_deferred_for_each_tls(const struct kafka_deferred *deferred, kafka_port_cb *callback, void *context);
 
 #endif

@@ -189,7 +189,10 @@ static void set_protocol_column(packet_info *pinfo)
 void kafka_pdu_show_minimal(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     set_protocol_column(pinfo);
-    proto_tree_add_item(tree, proto_kafka, tvb, 0, -1, ENC_NA);
+    /* Even without a tree, this call would look up the field and check its length. */
+    if (tree != NULL) {
+        proto_tree_add_item(tree, proto_kafka, tvb, 0, -1, ENC_NA);
+    }
 }
 
 void kafka_pdu_show(tvbuff_t *packet, packet_info *pinfo, proto_tree *tree, const struct kafka_connection *connection,

@@ -129,8 +129,8 @@ def test_attempts_at_a_broker_that_is_named_later(scratch: Path, host: str) -> N
     client.metadata({1: "10.0.1.1", 2: host}, ports={2: PORT})
     path = traffic.write(scratch / "named.pcap")
     assert count_tcp_work(path) == (11, 20)
-    findings = assert_same_as_configured(path, "findings")
-    assert [pick(each, "kind", "broker") for each in findings] == [("advertised-unreachable", 2)]
+    findings = table(path, "findings")
+    assert [pick(each, "kind", "broker", "count") for each in findings] == [("advertised-unreachable", 2, 10)]
 
 
 def assert_same_as_configured(path: Path, name: str) -> list[dict]:
