@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A connection is clearly not Kafka in two cases. Its Client Hello offers HTTP, and the server accepts that hello. Or
- * each side begins with bytes that cannot lead to Kafka: a broker would close such a connection without an answer.
+ * A connection is clearly not Kafka in two cases:
+ * - Each side begins with bytes that cannot lead to Kafka. A broker would close such a connection without an answer.
+ * - Its Client Hello offers HTTP, and the handshake succeeds. If Wireshark has the keys, the dissector decides instead,
+ *   because a Kafka client may share its TLS settings with an HTTP client.
  */
 #include "net/deferred/record.h"
 
@@ -18,6 +20,7 @@ struct kafka_deferred_data {
     bool has_data[2];
     bool is_foreign[2]; /* the first bytes cannot lead to Kafka */
     bool has_tls_data[2];
+    bool is_decrypted;
     bool offers_http;     /* in the Client Hello */
     bool is_in_handshake; /* of TLS: it has begun, and the server has not answered encrypted data of the client */
 };
@@ -106,18 +109,13 @@ bool kafka_deferred_may_fail(const struct kafka_deferred_record *record, const s
            kafka_tls_record_length(last) == KAFKA_TLS_ALERT_SIZE;
 }
 
-static bool starts_with_handshake(const struct kafka_tcp_segment *segment)
-{
-    return kafka_is_tls_record(segment->payload, segment->captured) && segment->payload[0] == KAFKA_TLS_HANDSHAKE;
-}
-
 /* Looks for a TLS record at the start of a segment, as net/track/content.c does. */
 static void detect_tls(struct kafka_deferred_record *record, const struct kafka_tcp_segment *segment, unsigned side)
 {
     if (record->is_tls || !kafka_is_tls_record(segment->payload, segment->captured)) {
         return;
     }
-    bool is_handshake = starts_with_handshake(segment);
+    bool is_handshake = segment->payload[0] == KAFKA_TLS_HANDSHAKE;
     if (is_handshake && !record->has_client) {
         set_client(record, side);
     }
@@ -135,19 +133,17 @@ static void track_tls_data(const struct kafka_deferred_record *record, unsigned 
     }
 }
 
-/* Tracks the first bytes of a side. Returns false if the connection is clearly not Kafka. */
-static bool track_opening(const struct kafka_deferred_record *record, const struct kafka_tcp_segment *segment,
-                          unsigned side)
+static void track_opening(struct kafka_deferred_data *data, const struct kafka_tcp_segment *segment, unsigned side)
 {
-    struct kafka_deferred_data *data = record->data;
-
-    if (side == record->client) {
-        data->offers_http = kafka_tls_offers_http(segment->payload, segment->captured);
-    } else if (data->offers_http && starts_with_handshake(segment)) {
-        return false;
-    }
+    data->offers_http |= kafka_tls_offers_http(segment->payload, segment->captured);
     data->is_foreign[side] = !may_lead_to_kafka(segment->payload, segment->captured);
-    return !data->is_foreign[0] || !data->is_foreign[1];
+}
+
+static bool is_other_protocol(const struct kafka_deferred_data *data)
+{
+    bool is_https = data->offers_http && !data->is_in_handshake && !data->is_decrypted;
+
+    return is_https || (data->is_foreign[0] && data->is_foreign[1]);
 }
 
 /* Selects the excerpts of a segment with data. Returns false if the connection is clearly not Kafka. */
@@ -165,14 +161,14 @@ static bool track_payload(struct kafka_deferred_record *record, const struct kaf
         state->origin = state->has_handshake ? record->origins[side] : segment->sequence;
     }
     detect_tls(record, segment, side);
-    bool is_opening = state->has_handshake && kafka_excerpts_offset(state, segment) == 0;
-    if (is_opening && !track_opening(record, segment, side)) {
-        return false;
+    data->is_decrypted |= segment->is_decrypted;
+    if (state->has_handshake && kafka_excerpts_offset(state, segment) == 0) {
+        track_opening(data, segment, side);
     }
     if (kafka_excerpts_select(excerpts, state, segment)) {
         track_tls_data(record, side);
     }
-    return true;
+    return !is_other_protocol(data);
 }
 
 static void track_syn(struct kafka_deferred_record *record, const struct kafka_tcp_segment *syn, unsigned side)

@@ -166,6 +166,19 @@ def test_rejected_offer_of_http(scratch: Path) -> None:
     assert "TLS_NO_APPLICATION_PROTOCOL" in rows[0].values()
 
 
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
+def test_kafka_client_that_offers_http(scratch: Path, version: ssl.TLSVersion) -> None:
+    tls = Tls(scratch / "keys", version)
+    tls.client.set_alpn_protocols(["h2", "http/1.1"])
+    send = tls.connection("broker.example")
+    encrypted = [piece for is_request, message in KAFKA for piece in send(is_request, message)]
+    pcap = Capture()
+    other_protocols.add_connection(pcap, encrypted, PORT)
+    (row,) = table(pcap.write(scratch / "offer.pcap"), "connections", ["-o", f"tls.keylog_file:{scratch / 'keys'}"])
+    assert row["client_id"] == "client"
+    assert row["bytes_sent"] == sum(len(piece) for is_client, piece in encrypted if is_client)
+
+
 def move_brokers(packets: Packets) -> Packets:
     """Replaces the conventional ports of TCP over IPv4 with PORT."""
     moved = []
