@@ -108,6 +108,11 @@ void kafka_journal_append(struct kafka_journal **journal, const struct kafka_tcp
     }
 }
 
+static struct kafka_frame_time time_of(const struct entry *entry)
+{
+    return (struct kafka_frame_time){entry->frame, {(time_t)entry->seconds, (int)entry->nanoseconds}};
+}
+
 struct kafka_frame_time kafka_journal_peek(const struct kafka_journal_reader *reader)
 {
     struct entry entry = {0};
@@ -115,7 +120,7 @@ struct kafka_frame_time kafka_journal_peek(const struct kafka_journal_reader *re
     if (reader->journal != NULL && reader->offset < reader->journal->size) {
         memcpy(&entry, reader->journal->bytes + reader->offset, sizeof entry);
     }
-    return (struct kafka_frame_time){entry.frame, {(time_t)entry.seconds, (int)entry.nanoseconds}};
+    return time_of(&entry);
 }
 
 static void read_payload(struct kafka_journal_reader *reader, struct kafka_restored_segment *restored,
@@ -138,12 +143,11 @@ static void read_payload(struct kafka_journal_reader *reader, struct kafka_resto
 void kafka_journal_read(struct kafka_journal_reader *reader, struct kafka_restored_segment *restored)
 {
     struct kafka_tcp_segment *segment = &restored->segment;
-    const struct kafka_frame_time at = kafka_journal_peek(reader);
     struct entry entry;
 
     get(reader, &entry, sizeof entry);
     *segment = (struct kafka_tcp_segment){
-        .at = at,
+        .at = time_of(&entry),
         .source = reader->ends[entry.side],
         .destination = reader->ends[!entry.side],
         .sequence = entry.sequence,
