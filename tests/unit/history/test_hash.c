@@ -2,6 +2,8 @@
 /* Keys that were built to collide under well-known hash functions must spread. */
 #include "fixture.h"
 
+#include <unistd.h>
+
 #include "model/brokers.h"
 #include "containers/hash.h"
 
@@ -62,20 +64,28 @@ static void test_crafted_keys_spread(void **state)
     assert_spread(hash_equal_words);
 }
 
-static void test_hash_depends_on_the_seed(void **state)
+/* Must be the first test, because a child inherits a seed that has been chosen. */
+static void test_each_process_has_its_own_seed(void **state)
 {
-    unsigned unseeded = KAFKA_HASH_WORDS(1, 2);
+    unsigned in_child = 0;
+    int ends[2];
 
     (void)state;
-    g_random_set_seed(1);
-    wmem_init();
-    assert_int_not_equal(KAFKA_HASH_WORDS(1, 2), unseeded);
+    assert_int_equal(pipe(ends), 0);
+    if (fork() == 0) {
+        in_child = KAFKA_HASH_WORDS(1, 2);
+        _exit(write(ends[1], &in_child, sizeof in_child) < 0);
+    }
+    close(ends[1]);
+    assert_int_equal(read(ends[0], &in_child, sizeof in_child), sizeof in_child);
+    close(ends[0]);
+    assert_int_not_equal(KAFKA_HASH_WORDS(1, 2), in_child);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hash_depends_on_the_seed),
+        cmocka_unit_test(test_each_process_has_its_own_seed),
         cmocka_unit_test(test_crafted_keys_spread),
     };
 
