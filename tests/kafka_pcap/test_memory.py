@@ -166,6 +166,21 @@ def test_the_status_of_a_finding_does_not_hide_a_failed_allocation(scratch: Path
         pass
 
 
+@pytest.mark.parametrize(("log", "reason"), [("", "File too large"), ("2>/dev/null", "has free space")])
+@pytest.mark.parametrize("arguments", [["findings"], ["timeline", "--format=json"], ["compare", LOST]])
+def test_a_truncated_table_is_not_printed(unforked: Path, scratch: Path, arguments: list, log: str, reason: str) -> None:
+    """The tables and the log are temporary files, which may be in memory too. Here, a file has at most 512 bytes."""
+    script = scratch / "tshark"
+    script.write_text(f"""#!/bin/sh
+        case $* in *output=*) trap '' XFSZ; ulimit -f 1; exec {log} ;; esac
+        exec '{unforked}' "$@"
+    """)
+    script.chmod(0o755)
+    result = kafka_pcap(arguments[0], LOST, *arguments[1:], f"--tshark={script}")
+    assert (result.status, result.stdout) == (1, "")
+    assert reason in result.stderr
+
+
 def test_a_chunk_that_lacked_memory_beside_the_pass_is_repeated(installed: Path, scratch: Path) -> None:
     script = scratch / "tshark"
     script.write_text(f"""#!/bin/sh

@@ -219,8 +219,7 @@ def convert(job: Job, chunk: Chunk) -> Problem | None:
         if status not in plugin.COMPLETE_STATUSES:
             plugin.columns(job.tshark, "messages", job.arguments)  # Checks the installation on this worker.
             # Only a bad file is stored with its rows so far. Other failures may go away in a second attempt.
-            is_bad_file = any(each.kind != "tshark" for each in found) and not any("-z " in line for line in lines)
-            if status < 0 or not is_bad_file or not any(work.glob("*.csv")):
+            if status < 0 or not plugin.blames_input(lines) or not any(work.glob("*.csv")):
                 return failure(" ".join(each.problem for each in found[-3:]))
         for table in job.tables_of(chunk):
             to_parquet(work / f"{table}.csv", job.tables[table], chunk)

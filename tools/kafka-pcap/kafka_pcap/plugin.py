@@ -37,6 +37,7 @@ MISSING = (
     "the Kafka plugin is missing from {tshark} or too old; run install.sh and check `tshark -G plugins` "
     "(as root, tshark ignores personal plugins and WIRESHARK_PLUGIN_DIR)"
 )
+STATUS_USAGE = 1
 STATUS_FINDING, STATUS_UNREADABLE = 20, 21  # With the option fail=.
 COMPLETE_STATUSES = 0, STATUS_FINDING, STATUS_UNREADABLE  # tshark has reached its end and printed the tables.
 WITHOUT_FRAMES = "-o", "kafka.cite_frames:FALSE"  # For input whose frames are not numbered as in the files.
@@ -91,6 +92,13 @@ def tshark_problems(lines: list[str], status: int, files: list[Path]) -> list[Pr
         else:
             found.append(Problem("error" if has_failed else "warning", "tshark", text))
     return found or [Problem("error", "tshark", f"tshark ended with status {status}")] * has_failed
+
+
+def blames_input(lines: list[str]) -> bool:
+    """Returns whether the diagnostics of a failed run name a bad file. Only then are its tables valid so far."""
+    is_bad_file = any(TRUNCATED in line or BAD_CAPTURE.search(line) for line in lines)
+    has_table_failed = any("-z " in line for line in lines)
+    return is_bad_file and not has_table_failed
 
 
 def ask(tshark: str, *arguments: str, capture: bytes = EMPTY_PCAP) -> str:

@@ -65,8 +65,19 @@ def _file_problems(source: Joined, failure: str | None, of_tshark: list[Problem]
     return scanned + found
 
 
+def _check_tables(status: int, lines: list[str]) -> None:
+    """Raises Error if tshark may have stopped in the middle of a table, given its exit status and diagnostics."""
+    if status < 0:
+        raise Error(f"tshark ended with signal {-status}")
+    if status in (*plugin.COMPLETE_STATUSES, plugin.STATUS_USAGE) or plugin.blames_input(lines):
+        return
+    # On a full disk, tshark's message is lost too.
+    reason = " ".join(lines[-3:]) or f"check that {tempfile.gettempdir()} has free space"
+    raise Error(f"tshark ended with status {status}; {reason}")
+
+
 def run(source: Joined, tshark: str, arguments: remedies.Arguments, tables: dict[str, str]) -> Run:
-    """Runs tshark once. Raises OutOfMemory, or Error if it or the plugin is missing or it has crashed.
+    """Runs tshark once. Raises OutOfMemory, or Error if it or the plugin is missing or it has failed.
 
     `tables` has the options of each table, each after a comma.
     """
@@ -85,14 +96,13 @@ def run(source: Joined, tshark: str, arguments: remedies.Arguments, tables: dict
         status = process.returncode
         lines = plugin.diagnostics(log.read_bytes())
         plugin.check_presence(tshark, lines)
-        if status < 0:
-            raise Error(f"tshark ended with signal {-status}")
+        _check_tables(status, lines)
         outputs = {name: path.read_bytes() if (path := Path(folder, name)).exists() else b"" for name in tables}
         found = problems.read_table(Path(folder, "warnings"))
     if is_joined:
         found = [captures.locate_problem(each, source.locate) for each in found]
     found += _file_problems(source, failure, plugin.tshark_problems(lines, status, source.files))
-    if status not in (1, plugin.STATUS_FINDING, plugin.STATUS_UNREADABLE):
+    if status not in (plugin.STATUS_USAGE, plugin.STATUS_FINDING, plugin.STATUS_UNREADABLE):
         status = STATUS_UNREADABLE_FILE if problems.has_error(found) else 0
     return Run(status, outputs, found)
 
