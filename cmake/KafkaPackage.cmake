@@ -29,6 +29,10 @@ set(
 # Only the package contains these. install.sh prepares the directories guides and kafka-pcap.
 set(package_only COMPONENT package EXCLUDE_FROM_ALL)
 install(FILES LICENSE DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} RENAME copyright ${package_only})
+# xxHash is compiled into the plugin, so its license requires this notice.
+install(
+    FILES /usr/share/doc/libxxhash-dev/copyright DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} RENAME copyright.xxhash
+    ${package_only})
 install(DIRECTORY "${CMAKE_BINARY_DIR}/guides/" DESTINATION /usr/share/doc/${CPACK_PACKAGE_NAME} ${package_only})
 install(
     DIRECTORY "${CMAKE_BINARY_DIR}/kafka-pcap/" DESTINATION /usr/lib/${CPACK_PACKAGE_NAME} USE_SOURCE_PERMISSIONS
