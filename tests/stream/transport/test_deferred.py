@@ -81,7 +81,7 @@ def keeps_storing(scratch: Path, opening: list[tuple[bool, bytes]]) -> bool:
         ([(False, b"SSH-2.0-server\r\n"), (True, b"SSH-2.0-client\r\n")], False),
         ([(True, b"CONNECT broker:7400 HTTP/1.1\r\n\r\n"), (False, b"HTTP/1.1 200 OK\r\n\r\n")], True),
         ([(True, b"\5\1\0"), (False, b"\5\0")], True),
-        ([(True, b"PROXY TCP4 10.0.0.7 10.0.0.2 40000 9092\r\n"), (False, b"ready")], True),
+        ([(True, b"PROXY TCP4 10.0.0.7 10.0.0.2 40000 7400\r\n"), (False, b"ready")], True),
     ],
     ids=["http", "ssh", "http-tunnel", "socks", "proxy-header"],
 )
