@@ -168,7 +168,9 @@ def test_the_status_of_a_finding_does_not_hide_a_failed_allocation(scratch: Path
 
 @pytest.mark.parametrize(("log", "reason"), [("", "File too large"), ("2>/dev/null", "has free space")])
 @pytest.mark.parametrize("arguments", [["findings"], ["timeline", "--format=json"], ["compare", LOST]])
-def test_a_truncated_table_is_not_printed(unforked: Path, scratch: Path, arguments: list, log: str, reason: str) -> None:
+def test_a_truncated_table_is_not_printed(
+    unforked: Path, scratch: Path, arguments: list, log: str, reason: str
+) -> None:
     """The tables and the log are temporary files, which may be in memory too. Here, a file has at most 512 bytes."""
     script = scratch / "tshark"
     script.write_text(f"""#!/bin/sh
