@@ -36,8 +36,8 @@ target_link_libraries(kafka_wire PUBLIC kafka_libraries PRIVATE kafka_compiler)
 # link them too.
 file(
     GLOB_RECURSE KAFKA_HISTORY_SOURCES CONFIGURE_DEPENDS
-    plugin/net/*.c plugin/model/*.c plugin/history/*.c plugin/measure/*.c plugin/payload/*.c plugin/redact/*.c
-    plugin/findings/*.c plugin/containers/*.c)
+    plugin/net/*.c plugin/model/*.c plugin/history/*.c plugin/analyzer/measure/*.c plugin/payload/*.c plugin/analyzer/redact/*.c
+    plugin/analyzer/findings/*.c plugin/containers/*.c)
 list(APPEND KAFKA_HISTORY_SOURCES "${KAFKA_GENERATED_ADVICE}")
 add_library(kafka_history STATIC EXCLUDE_FROM_ALL ${KAFKA_HISTORY_SOURCES})
 set_target_properties(kafka_history PROPERTIES POSITION_INDEPENDENT_CODE ON)
@@ -55,7 +55,7 @@ if(NOT KAFKA_FUZZ)
     # The dissector plugin. The output directory is laid out for use as WIRESHARK_PLUGIN_DIR.
     file(
         GLOB_RECURSE KAFKA_PLUGIN_SOURCES CONFIGURE_DEPENDS
-        plugin/plugin.c plugin/view/*.c plugin/report/*.c plugin/segment/*.c plugin/stream/*.c plugin/host/*.c)
+        plugin/plugin.c plugin/view/*.c plugin/analyzer/report/*.c plugin/analyzer/marks.c plugin/analyzer/redaction.c plugin/segment/*.c plugin/stream/*.c plugin/host/*.c)
     add_library(kafka MODULE ${KAFKA_PLUGIN_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})
     if(KAFKA_USES_LTO)
         # Compile the libraries' sources in, so that link-time optimization covers them but not every test program.

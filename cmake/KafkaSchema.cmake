@@ -44,7 +44,7 @@ add_custom_command(
     BYPRODUCTS "${KAFKA_GENERATED_DIR}/advice_ids.h"
     COMMAND "${Python3_EXECUTABLE}" -B -m tools.advice "${KAFKA_GENERATED_DIR}"
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
-    DEPENDS plugin/findings/advice.ini tools/advice.py
+    DEPENDS plugin/analyzer/findings/advice.ini tools/advice.py
     COMMENT "Compiling the advice"
     VERBATIM)
 # A single target owns the commands, so that parallel builds do not run them twice.

@@ -21,7 +21,7 @@ WS_DLL_PUBLIC uint32_t plugin_describe(void);
 
 void plugin_register(void)
 {
-    static const wtap_plugin plugin = {kafka_reader_register};
+    static const wtap_plugin plugin = {kafka_segment_reader_register};
 
     wtap_register_plugin(&plugin);
 }

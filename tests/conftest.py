@@ -13,7 +13,7 @@ from tests.common.privileges import SKIP_PREFIX, require
 from tests.common.tshark import Tshark, plugin_dir, scratch_dir
 
 # Show the compared values when an assertion in these modules fails.
-pytest.register_assert_rewrite("tests.common.dump_checks", "tests.report.findings.sides")
+pytest.register_assert_rewrite("tests.common.dump_checks", "tests.analyzer.findings.sides")
 
 
 @pytest.hookimpl(tryfirst=True)

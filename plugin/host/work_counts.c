@@ -10,7 +10,7 @@
 #include "net/deferred/journal.h"
 #include "net/track/assign.h"
 #include "payload/budget.h"
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 #include "wire/walk.h"
 
 struct kafka_work kafka_work;
@@ -29,8 +29,8 @@ static void write_work(void)
         fprintf(file, "payloads %" PRIu64 "\n", kafka_work.payloads);
         fprintf(file, "examined %" PRIu64 "\n", kafka_work.examined);
         fprintf(file, "payload_units %" PRIu64 "\n", kafka_units_spent);
-        fprintf(file, "reader_checksums %" PRIu64 "\n", kafka_reader_checksums);
-        fprintf(file, "reader_decompressions %" PRIu64 "\n", kafka_reader_decompressions);
+        fprintf(file, "parser_checksums %" PRIu64 "\n", kafka_parser_checksums);
+        fprintf(file, "parser_decompressions %" PRIu64 "\n", kafka_parser_decompressions);
         fprintf(file, "walks %" PRIu64 "\n", kafka_walk_count);
         fprintf(file, "tracked_connections %" PRIu64 "\n", kafka_tracked_connections);
         fprintf(file, "stored_segments %" PRIu64 "\n", kafka_stored_segments);

@@ -43,7 +43,7 @@ bool kafka_payload_decompress(const struct kafka_payload_input *input, struct ka
     struct kafka_budget *budget = input->history->budget;
     struct kafka_options options = kafka_budget_options(budget, input->account);
     struct kafka_decompress_result result;
-    bool is_complete = kafka_reader_decompress(&options, &input->account->read, codec, bytes, size, buffer, &result);
+    bool is_complete = kafka_parser_decompress(&options, &input->account->read, codec, bytes, size, buffer, &result);
 
     kafka_budget_charge(budget, input->account, result.produced / KAFKA_BYTES_PER_UNIT);
     if (!is_complete) {

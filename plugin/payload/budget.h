@@ -11,7 +11,7 @@
 
 #include <glib.h>
 
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 
 /* The reserve is worth this many captured bytes. */
 #define KAFKA_RESERVE_BYTES 8192

@@ -6,13 +6,13 @@
 #include <epan/column-info.h>
 #include <epan/exceptions.h>
 
-#include "report/message.h"
-#include "report/scan.h"
+#include "analyzer/report/message.h"
+#include "analyzer/report/scan.h"
 #include "segment/index_items.h"
 #include "segment/summary.h"
 #include "payload/store/registry.h"
 #include "history/coverage.h"
-#include "view/analysis/findings.h"
+#include "analyzer/marks.h"
 #include "view/capture.h"
 #include "view/generated.h"
 #include "view/item/expert.h"

@@ -309,7 +309,7 @@ static wtap_open_return_val open_segment(struct wtap *wth, int *err, char **err_
     return WTAP_OPEN_MINE;
 }
 
-void kafka_reader_register(void)
+void kafka_segment_reader_register(void)
 {
     static const struct supported_block_type blocks[] = {
         {WTAP_BLOCK_SECTION, ONE_BLOCK_SUPPORTED, NO_OPTIONS_SUPPORTED},

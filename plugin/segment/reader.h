@@ -4,6 +4,6 @@
 #define KAFKA_SEGMENT_READER_H
 
 /* Registers the file type. Both the wiretap plugin and the dissector plugin call this; the second call is a no-op. */
-void kafka_reader_register(void);
+void kafka_segment_reader_register(void);
 
 #endif

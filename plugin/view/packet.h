@@ -8,7 +8,7 @@
 #include "history/authentications.h"
 #include "history/connection.h"
 #include "payload/resolve.h"
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 
 /* Call once, during handoff. */
 void kafka_packets_handoff(void);

@@ -16,8 +16,8 @@ NO_WORK = {
     "payloads": 0,
     "examined": 0,
     "payload_units": 0,
-    "reader_checksums": 0,
-    "reader_decompressions": 0,
+    "parser_checksums": 0,
+    "parser_decompressions": 0,
 }
 
 

@@ -60,7 +60,7 @@ def all_outputs(name: str, path: Path, *options: str) -> Run:
 def capture_runs() -> Iterator[Run]:
     for sample in captures():
         yield all_outputs(f"captures/{sample.name}", sample.path, *sample.options)
-    for pattern in ("captures/*/*.gz", "tests/cases/*.gz", "tests/report/*/data/*.pcap.gz"):
+    for pattern in ("captures/*/*.gz", "tests/cases/*.gz", "tests/analyzer/report/*/data/*.pcap.gz"):
         for path in sorted(REPO.glob(pattern)):
             yield all_outputs(str(path.relative_to(REPO)), path)
     for path in sorted(CASES.glob("staged/*.pcapng.xz")):

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "containers/list.h"
-#include "findings/findings.h"
+#include "analyzer/findings/findings.h"
 #include "history/track.h"
 #include "model/dns.h"
 

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "findings/findings.h"
+#include "analyzer/findings/findings.h"
 #include "history/coverage.h"
 #include "history/segments.h"
 #include "history/track.h"

@@ -2,7 +2,7 @@
 /* Fuzzes the redaction of a record set, as an ordinary topic and as each internal one. fuzz_track covers messages. */
 #include "fuzz.h"
 
-#include "redact/records.h"
+#include "analyzer/redact/records.h"
 
 static const struct kafka_options options = {.max_decompressed_batch = 1 << 16, .max_decompressed_packet = 1 << 18};
 

@@ -11,7 +11,7 @@
 #include "history/cluster/auto_create.h"
 #include "history/fetch/response.h"
 #include "history/fetch/internal_topics.h"
-#include "findings/findings.h"
+#include "analyzer/findings/findings.h"
 #include "payload/store/store.h"
 #include "history/forwarded.h"
 #include "history/group/groups.h"
@@ -34,7 +34,7 @@
 #include "model/partitions.h"
 #include "model/progress.h"
 #include "payload/store/registry.h"
-#include "redact/message.h"
+#include "analyzer/redact/message.h"
 
 #define CONNECTIONS  4
 #define MAX_MESSAGES 64

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads and counts record sets as the tables do, through wire/record/reader.c and history/records/. */
+/* Reads and counts record sets as the tables do, through wire/record/batch_parser.c and history/records/. */
 #ifndef KAFKA_TESTS_FUZZ_STATUS_INVARIANTS_H
 #define KAFKA_TESTS_FUZZ_STATUS_INVARIANTS_H
 
@@ -40,12 +40,12 @@ static inline void tally_record(void *context, const struct kafka_data_record *r
 /* Checks that counting and reading agree on every entry without an error. Checksums are ignored. */
 static inline void check_sets(wmem_array_t *sets, const struct kafka_record_topic *topic)
 {
-    struct kafka_reader reader = {{.max_decompressed_batch = 1 << 16, .max_decompressed_packet = 1 << 18},
-                                  .max_records = 1000};
+    struct kafka_batch_parser parser = {{.max_decompressed_batch = 1 << 16, .max_decompressed_packet = 1 << 18},
+                                        .max_records = 1000};
     struct tally tally = {0};
 
     for (uint32_t i = 0; i < kafka_list_count(sets); i++) {
-        kafka_entries_init(&tally.entries, wmem_array_index(sets, i), &reader);
+        kafka_entries_init(&tally.entries, wmem_array_index(sets, i), &parser);
         while (kafka_entries_next(&tally.entries)) {
             tally.difference = 0;
             kafka_entries_count(&tally.entries, false, tally_range, &tally);
@@ -53,9 +53,9 @@ static inline void check_sets(wmem_array_t *sets, const struct kafka_record_topi
             REQUIRE(tally.entries.result != KAFKA_READ_OK || tally.difference == 0);
         }
     }
-    REQUIRE(reader.budget.records <= reader.max_records);
+    REQUIRE(parser.budget.records <= parser.max_records);
     kafka_offset_set_clear(&tally.offsets);
-    kafka_buffer_free(&reader.buffer);
+    kafka_buffer_free(&parser.buffer);
 }
 
 #endif

@@ -22,8 +22,8 @@ from tests.common.tables import table
 from tests.common.traffic import Client, Topic, Traffic
 from tests.common.tshark import REPO
 from tests.kafka_pcap.command import Outcome, kafka_pcap
-from tests.report.findings.test_independent import outage_and_errors
-from tests.report.measured.test_connections import connect, record
+from tests.analyzer.findings.test_independent import outage_and_errors
+from tests.analyzer.measure.test_connections import connect, record
 
 pytestmark = pytest.mark.usefixtures("installed")
 

@@ -66,7 +66,7 @@ def test_rings_of_four_hosts_count_each_record_once(capsys):
 
 
 def test_translated_connections_count_once(capsys):
-    path = REPO / "tests/report/translation/captures/dnat-masquerade.any.pcap.gz"
+    path = REPO / "tests/analyzer/report/translation/captures/dnat-masquerade.any.pcap.gz"
     db = ingest(path, "--chunk-size=400K", "--overlap=150K")
     stderr = capsys.readouterr().err
     assert count_chunks(db) > 1

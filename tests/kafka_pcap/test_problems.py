@@ -32,7 +32,7 @@ def reworded(tshark: Tshark) -> str:
     command = tshark.command([])
     (setting,) = (word for word in command if word.startswith("WIRESHARK_PLUGIN_DIR="))
     folder = shutil.copytree(setting.partition("=")[2], scratch_dir() / "plugins")
-    sources = re.sub(r'"\s+"', "", read_sources("plugin/report", "*.c") + read_sources("plugin/findings", "*.c"))
+    sources = re.sub(r'"\s+"', "", read_sources("plugin/analyzer/report", "*.c") + read_sources("plugin/analyzer/findings", "*.c"))
     phrases = {text.encode() for text in re.findall(r'"([^"\n]*(?:[a-z] [a-z]|use \{)[^"\n]*)"', sources)}
     for path in folder.rglob("kafka.so"):
         content = path.read_bytes()
@@ -89,7 +89,7 @@ def test_counts_of_chunks_are_added(reworded: str, scratch: Path) -> None:
 
 def test_kinds_are_documented_and_exist() -> None:
     call = r'(?:KAFKA_(?:WARN|NOTE)\([^,]+,|\.kind =)\s+"([\w-]+)"[,;]'
-    in_plugin = set(re.findall(call, read_sources("plugin/report", "*.c")))
+    in_plugin = set(re.findall(call, read_sources("plugin/analyzer/report", "*.c")))
     own = re.findall(
         r'\((?:"error" if \w+ else )?"(?:error|warning|note)", "([\w-]+)"',
         read_sources("tools", "kafka_pcap/*.py") + read_sources("tools", "kafka_pcap/overview/*.py"),

@@ -58,7 +58,7 @@ def test_an_unrelated_finding_does_not_hide_the_worst_lag() -> None:
 
 
 def test_every_event_of_the_plugin_has_a_marker() -> None:
-    source = (REPO / "plugin" / "report" / "overview" / "timeline.c").read_text(encoding="utf-8")
+    source = (REPO / "plugin" / "analyzer" / "report" / "overview" / "timeline.c").read_text(encoding="utf-8")
     assignments = re.findall(r"\[(?:KAFKA_TIMELINE_\w+|COLUMN_EVENT)\] = [^{].*", source)
     names = set(re.findall(r'"(.*?)"', "".join(assignments)))
     assert names == {*EVENTS, "finding-started", "finding-ended"}

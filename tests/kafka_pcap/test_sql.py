@@ -16,7 +16,7 @@ from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, sample_batch
 from tests.common.tshark import REPO, scratch_dir
 from tests.project.docs.example_capture import ORDERS, produce_request, produce_response
-from tests.report.findings.test_shared_names import STARTS, connect, migration
+from tests.analyzer.findings.test_shared_names import STARTS, connect, migration
 
 pytestmark = pytest.mark.usefixtures("worker_threads")
 

@@ -106,7 +106,7 @@ int main(int argc, char **argv)
 
     ws_log_set_level(LOG_LEVEL_MESSAGE);
     wtap_init(false);
-    kafka_reader_register();
+    kafka_segment_reader_register();
     if (argc != 3 || !g_file_get_contents(argv[1], &data, &size, NULL)) {
         return 2;
     }

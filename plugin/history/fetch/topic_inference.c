@@ -6,7 +6,7 @@
 #include "containers/hash.h"
 #include "model/topic_ids.h"
 #include "wire/record/internal.h"
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 
 /* Number of recent batches that can be recognized. Each replaces the previous one in its slot. */
 #define BATCH_SLOTS 8192
@@ -225,12 +225,12 @@ static void match_contents(const struct kafka_decoded *message, struct node *nod
     const struct kafka_record_topic *previous = node->internal;
     const struct kafka_topic_name *name =
         kafka_topic_ids_find(message->history->model->topic_ids, node->topic->ref.bytes);
-    struct kafka_reader reader = {.options.show_passwords = true, .max_records = UINT32_MAX};
+    struct kafka_batch_parser parser = {.options.show_passwords = true, .max_records = UINT32_MAX};
 
     if ((name != NULL && !name->is_inferred) || kafka_attributes_codec(entry->batch.attributes) != KAFKA_CODEC_NONE) {
         node->is_ordinary = true;
     } else {
-        (void)kafka_reader_read(&reader, entry, message->info.body.cursor.data, NULL, on_record, node);
+        (void)kafka_parser_read(&parser, entry, message->info.body.cursor.data, NULL, on_record, node);
     }
     node->internal = node->is_ordinary ? NULL : node->internal;
     if (node->internal != previous) {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/records/entries.h"
 
-void kafka_entries_init(struct kafka_entries *entries, const struct kafka_record_set *set, struct kafka_reader *reader)
+void kafka_entries_init(struct kafka_entries *entries, const struct kafka_record_set *set,
+                        struct kafka_batch_parser *parser)
 {
     entries->set = set;
-    entries->reader = reader;
+    entries->parser = parser;
     entries->cursor = set->records;
     entries->next_offset = set->assigned_offset;
     entries->listener = (struct kafka_record_listener){0};
@@ -14,16 +15,16 @@ bool kafka_entries_next(struct kafka_entries *entries)
 {
     struct kafka_record_set_entry *entry = &entries->entry;
     enum kafka_set_origin origin = entries->set->origin;
-    size_t *searched = &entries->reader->budget.searched;
+    size_t *searched = &entries->parser->budget.searched;
 
     if (kafka_record_set_next_corrected(&entries->cursor, origin != KAFKA_SET_PRODUCE, searched, entry) ==
         KAFKA_ITEM_END) {
         return false;
     }
     bool has_bad_length = entry->status != KAFKA_ITEM_COMPLETE &&
-                          kafka_reader_resynchronize(&entries->reader->budget, &entries->cursor, entry);
+                          kafka_parser_resynchronize(&entries->parser->budget, &entries->cursor, entry);
     entries->result =
-        has_bad_length ? KAFKA_READ_CORRUPT : kafka_reader_check(entries->reader, entry, entries->cursor.data);
+        has_bad_length ? KAFKA_READ_CORRUPT : kafka_parser_check(entries->parser, entry, entries->cursor.data);
     if (entries->result == KAFKA_READ_PARTIAL) {
         if (origin == KAFKA_SET_FETCH || origin == KAFKA_SET_SHARE_FETCH) {
             return false;
@@ -55,7 +56,7 @@ void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record
 {
     if (entries->result == KAFKA_READ_OK || entries->result == KAFKA_READ_TRUNCATED) {
         entries->result =
-            kafka_reader_read(entries->reader, &entries->entry, entries->cursor.data, topic, callback, context);
+            kafka_parser_read(entries->parser, &entries->entry, entries->cursor.data, topic, callback, context);
         entries->is_read = true;
     }
 }
@@ -65,24 +66,24 @@ const char *kafka_entries_corruption(const struct kafka_entries *entries)
     if (entries->result != KAFKA_READ_CORRUPT) {
         return NULL;
     }
-    return entries->is_read ? entries->reader->corruption : kafka_reader_explain_check(&entries->entry);
+    return entries->is_read ? entries->parser->corruption : kafka_parser_explain_check(&entries->entry);
 }
 
 struct kafka_clause kafka_entries_mistake(const struct kafka_entries *entries)
 {
     const struct kafka_record_set_entry *entry = &entries->entry;
-    struct kafka_reader *reader = entries->reader;
+    struct kafka_batch_parser *parser = entries->parser;
     struct kafka_clause mistake = {""};
     bool is_valid;
 
     if (entries->is_read) {
-        kafka_clause_append(&mistake, "%s", reader->mistake != NULL ? reader->mistake : "");
+        kafka_clause_append(&mistake, "%s", parser->mistake != NULL ? parser->mistake : "");
     } else if (kafka_entry_has_wrong_length(entry)) {
         mistake = kafka_name_batch_length_mistake(&entry->batch);
     } else if (entry->captured == entry->size &&
-               kafka_reader_verify_crc(reader, entry, entries->cursor.data, &is_valid) && !is_valid) {
+               kafka_parser_verify_crc(parser, entry, entries->cursor.data, &is_valid) && !is_valid) {
         mistake =
-            kafka_name_checksum_mistake(entries->cursor.data + entry->offset, entry->size, &reader->budget.searched);
+            kafka_name_checksum_mistake(entries->cursor.data + entry->offset, entry->size, &parser->budget.searched);
     }
     return mistake;
 }
@@ -95,7 +96,7 @@ const struct kafka_rejection *kafka_entries_rejection(const struct kafka_entries
         kafka_rejection_of_entry(set->request, entry, entries->cursor.data, entry->offset == set->records.offset);
 
     return rejection == NULL && entries->is_read && entry->kind == KAFKA_ENTRY_BATCH
-               ? kafka_rejection_of_contents(set->request, &entry->batch, &entries->reader->contents)
+               ? kafka_rejection_of_contents(set->request, &entry->batch, &entries->parser->contents)
                : rejection;
 }
 
@@ -139,7 +140,7 @@ bool kafka_entries_is_dense(const struct kafka_entries *entries)
 void kafka_entries_count(struct kafka_entries *entries, bool always_read, kafka_range_cb *callback, void *context)
 {
     const struct kafka_record_set_entry *entry = &entries->entry;
-    struct kafka_reader *reader = entries->reader;
+    struct kafka_batch_parser *parser = entries->parser;
 
     if (entries->result == KAFKA_READ_CORRUPT || !kafka_entry_has_header(entry) || kafka_entry_is_control(entry)) {
         return;
@@ -150,9 +151,9 @@ void kafka_entries_count(struct kafka_entries *entries, bool always_read, kafka_
         return;
     }
     int64_t last = kafka_batch_last_offset(&entry->batch);
-    for (int64_t offset = entry->batch.base_offset; offset <= last; reader->budget.records++) {
+    for (int64_t offset = entry->batch.base_offset; offset <= last; parser->budget.records++) {
         /* Crafted batches could each overlap all ranges. */
-        if (reader->budget.records >= reader->max_records) {
+        if (parser->budget.records >= parser->max_records) {
             entries->result = KAFKA_READ_OVERSIZED;
             return;
         }

@@ -5,7 +5,7 @@
 
 #include "history/records/sets.h"
 #include "wire/mistakes/batch.h"
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 
 /* The arguments of kafka_entries_read(). */
 struct kafka_record_listener {
@@ -16,7 +16,7 @@ struct kafka_record_listener {
 
 struct kafka_entries {
     const struct kafka_record_set *set;
-    struct kafka_reader *reader;
+    struct kafka_batch_parser *parser;
     struct kafka_cursor cursor;
     int64_t next_offset;                   /* `assigned_offset` of the next entry */
     struct kafka_record_listener listener; /* also receives the records that kafka_entries_count() reads */
@@ -24,11 +24,12 @@ struct kafka_entries {
     struct kafka_record_set_entry entry;
     enum kafka_read_result result; /* never KAFKA_READ_PARTIAL; reading or counting the records updates it */
     int64_t assigned_offset;       /* Produce: offset that the broker gave its first record, or -1 */
-    bool is_read;                  /* its records were read, so the reader's results are about this entry */
+    bool is_read;                  /* its records were read, so the parser's results are about this entry */
 };
 
-/* Starts an iteration. `set` and `reader` must outlive it. */
-void kafka_entries_init(struct kafka_entries *entries, const struct kafka_record_set *set, struct kafka_reader *reader);
+/* Starts an iteration. `set` and `parser` must outlive it. */
+void kafka_entries_init(struct kafka_entries *entries, const struct kafka_record_set *set,
+                        struct kafka_batch_parser *parser);
 
 /*
  * Advances to the next entry, valid or not, and returns false at the end. Skips the partial last batch of a Fetch
@@ -39,7 +40,7 @@ bool kafka_entries_next(struct kafka_entries *entries);
 /* Makes the whole set the current, corrupt entry. For the unreadable bytes of a log file. */
 void kafka_entries_set_unreadable(struct kafka_entries *entries);
 
-/* Invokes `callback` for the data records of the current entry unless it is corrupt. See kafka_reader_read(). */
+/* Invokes `callback` for the data records of the current entry unless it is corrupt. See kafka_parser_read(). */
 void kafka_entries_read(struct kafka_entries *entries, const struct kafka_record_topic *topic,
                         kafka_data_record_cb *callback, void *context);
 

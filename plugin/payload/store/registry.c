@@ -10,7 +10,7 @@
 #include "model/topic_ids.h"
 #include "wire/payload/avro/schema.h"
 #include "wire/payload/json_scan.h"
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 
 #define TOPIC "_schemas"
 
@@ -203,14 +203,14 @@ struct record_context {
     struct kafka_schemas *schemas;
     const struct kafka_schema_source *source;
     struct kafka_read_cache *cache;
-    struct kafka_reader reader;
+    struct kafka_batch_parser parser;
 };
 
-/* Charges what the reader has decompressed and parsed since the last call. */
+/* Charges what the parser has decompressed and parsed since the last call. */
 static void charge_reader(struct record_context *ctx)
 {
     struct kafka_account *account = &ctx->schemas->account;
-    struct kafka_read_budget *done = &ctx->reader.budget;
+    struct kafka_read_budget *done = &ctx->parser.budget;
 
     kafka_budget_charge(&ctx->schemas->budget, account,
                         done->records - account->read.records +
@@ -237,22 +237,22 @@ static enum kafka_read_result read_entry(struct record_context *ctx, const struc
 {
     const struct kafka_budget *budget = &ctx->schemas->budget;
     const struct kafka_account *account = &ctx->schemas->account;
-    struct kafka_reader *reader = &ctx->reader;
+    struct kafka_batch_parser *parser = &ctx->parser;
 
-    *reader = (struct kafka_reader){
+    *parser = (struct kafka_batch_parser){
         .options = kafka_budget_options(budget, account),
         .max_records = (uint32_t)MIN(account->read.records + kafka_budget_available(budget, account), UINT32_MAX),
         .budget = account->read,
         .cache = ctx->cache,
     };
-    reader->options.verify_checksums = true;
-    reader->options.show_passwords = true;
-    enum kafka_read_result result = kafka_reader_check(reader, entry, data);
+    parser->options.verify_checksums = true;
+    parser->options.show_passwords = true;
+    enum kafka_read_result result = kafka_parser_check(parser, entry, data);
     if (result == KAFKA_READ_OK) {
-        result = kafka_reader_read(reader, entry, data, NULL, on_record, ctx);
+        result = kafka_parser_read(parser, entry, data, NULL, on_record, ctx);
     }
     charge_reader(ctx);
-    kafka_buffer_free(&reader->buffer);
+    kafka_buffer_free(&parser->buffer);
     return result;
 }
 
@@ -270,7 +270,7 @@ void kafka_registry_add_records(struct kafka_schemas *schemas, const struct kafk
             schemas->read_frame = source->frame;
             schemas->account.read = (struct kafka_read_budget){0};
         }
-        (void)kafka_reader_resynchronize(&schemas->account.read, &cursor, &entry);
+        (void)kafka_parser_resynchronize(&schemas->account.read, &cursor, &entry);
         enum kafka_read_result result = read_entry(&ctx, &entry, cursor.data);
         if (result != KAFKA_READ_OK && result != KAFKA_READ_PARTIAL) {
             kafka_store_set_problem(schemas, source->name, "some records are corrupt, truncated or too large");

@@ -36,7 +36,7 @@ void kafka_view_apply_item_limit(struct kafka_records_view *view)
 bool kafka_may_read_record(const struct kafka_records_view *view)
 {
     return view->budget->read.records <
-           kafka_reader_max_records(kafka_max_items(), tvb_captured_length(view->show->tvb));
+           kafka_parser_max_records(kafka_max_items(), tvb_captured_length(view->show->tvb));
 }
 
 void kafka_count_read_record(const struct kafka_records_view *view)

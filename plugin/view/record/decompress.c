@@ -98,11 +98,11 @@ tvbuff_t *kafka_decompress_records(const struct kafka_records_view *view, proto_
                                    struct kafka_decompress_result *result)
 {
     const struct kafka_options options = kafka_options();
-    size_t limit = kafka_reader_output_limit(&options, &view->budget->read);
+    size_t limit = kafka_parser_output_limit(&options, &view->budget->read);
     struct kafka_buffer buffer = {0};
 
     kafka_work.decompressions++;
-    (void)kafka_reader_decompress(&options, &view->budget->read, codec, view->data + offset, size, &buffer, result);
+    (void)kafka_parser_decompress(&options, &view->budget->read, codec, view->data + offset, size, &buffer, result);
     report_result(view, item, codec, result, limit, is_truncated);
     if (is_decoder_limitation(result->error) || buffer.size == 0) {
         kafka_buffer_free(&buffer);

@@ -67,7 +67,7 @@ struct kafka_raw_payload kafka_value_payload_at(const struct kafka_records_view 
     struct kafka_raw_payload payload = kafka_payload_at(view, &kafka_value_field, offset, value);
     const struct kafka_options options = kafka_options();
     const struct kafka_record_topic *topic =
-        kafka_reader_masking_topic(&options, view->internal, view->data, key, value);
+        kafka_parser_masking_topic(&options, view->internal, view->data, key, value);
 
     if (topic != NULL) {
         uint8_t *copy = wmem_memdup(view->show->pinfo->pool, payload.bytes, value->length);

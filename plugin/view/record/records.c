@@ -97,7 +97,7 @@ static void skip_batch_tail(const struct kafka_records_view *view, struct kafka_
     struct kafka_cursor probe = *cursor;
     struct kafka_cursor next = *cursor;
     struct kafka_record_set_entry entry;
-    bool is_found = kafka_reader_find_batch(&view->budget->read, &next, cursor->limit);
+    bool is_found = kafka_parser_find_batch(&view->budget->read, &next, cursor->limit);
     bool is_batch =
         kafka_record_set_next(&probe, &entry) == KAFKA_ITEM_END ||
         (entry.kind == KAFKA_ENTRY_BATCH && (!is_found || next.offset <= entry.offset || next.offset == probe.offset));
@@ -314,7 +314,7 @@ static void show_entries(struct kafka_records_view *view, struct kafka_cursor *c
             entry_view.rejection =
                 kafka_rejection_of_entry(kafka_produce_request_of(view->show), &entry, view->data, entries == 0);
         }
-        if (entry.status != KAFKA_ITEM_COMPLETE && kafka_reader_resynchronize(&view->budget->read, cursor, &entry) &&
+        if (entry.status != KAFKA_ITEM_COMPLETE && kafka_parser_resynchronize(&view->budget->read, cursor, &entry) &&
             entry.status == KAFKA_ITEM_PARTIAL) {
             show_bad_length(&entry_view, &entry);
         } else if (entry_view.assigned_offset >= 0) {

@@ -82,22 +82,22 @@ static void append_counts(struct kafka_text *text, packet_info *pinfo, const str
         [KAFKA_STATUS_NOT_ACQUIRED] = " not acquired",
     };
     struct kafka_read_budget *budget = &kafka_frame_budget(pinfo)->summary;
-    struct kafka_reader reader = {kafka_options(), kafka_reader_max_records(kafka_max_items(), set->records.captured),
-                                  .budget = *budget};
+    struct kafka_batch_parser parser = {
+        kafka_options(), kafka_parser_max_records(kafka_max_items(), set->records.captured), .budget = *budget};
     int64_t counts[KAFKA_STATUS_COUNT] = {0};
     struct kafka_entries entries;
     bool is_exact = true;
 
-    reader.options.verify_checksums = false;
-    reader.options.max_decompressed_packet = MIN(reader.options.max_decompressed_packet, MAX_DECOMPRESSED);
-    for (kafka_entries_init(&entries, set, &reader); kafka_entries_next(&entries);) {
+    parser.options.verify_checksums = false;
+    parser.options.max_decompressed_packet = MIN(parser.options.max_decompressed_packet, MAX_DECOMPRESSED);
+    for (kafka_entries_init(&entries, set, &parser); kafka_entries_next(&entries);) {
         if (may_differ(&entries)) {
             kafka_entries_count(&entries, false, count_range, counts);
             is_exact = is_exact && entries.result == KAFKA_READ_OK;
         }
     }
-    kafka_buffer_free(&reader.buffer);
-    *budget = reader.budget;
+    kafka_buffer_free(&parser.buffer);
+    *budget = parser.budget;
     for (size_t status = 0; status < KAFKA_STATUS_COUNT; status++) {
         if (labels[status] != NULL && counts[status] > 0) {
             kafka_text_string(text, is_exact ? ", " : ", at least ");

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 #include "wire/record/internal.h"
 #include "wire/record/record_set.h"
 #include "wire/walk.h"
@@ -373,7 +373,7 @@ static void add_record_summary(void *context, const struct kafka_data_record *fo
 void kafka_record_summary_format_set(struct kafka_text *line, const struct kafka_logged_record *first,
                                      const struct kafka_cursor *record_set)
 {
-    struct kafka_reader reader = {
+    struct kafka_batch_parser parser = {
         .options = {.max_decompressed_batch = MAX_DECOMPRESSED_SIZE, .max_decompressed_packet = MAX_DECOMPRESSED_SIZE},
         .max_records = UINT32_MAX,
     };
@@ -384,7 +384,7 @@ void kafka_record_summary_format_set(struct kafka_text *line, const struct kafka
 
     while (result == KAFKA_READ_OK && !line->is_truncated &&
            kafka_record_set_next(&cursor, &entry) == KAFKA_ITEM_COMPLETE) {
-        result = kafka_reader_read(&reader, &entry, cursor.data, NULL, add_record_summary, &formatter);
+        result = kafka_parser_read(&parser, &entry, cursor.data, NULL, add_record_summary, &formatter);
     }
-    kafka_buffer_free(&reader.buffer);
+    kafka_buffer_free(&parser.buffer);
 }

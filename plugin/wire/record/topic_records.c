@@ -32,13 +32,13 @@ void kafka_find_records(const struct kafka_cursor *records, size_t *budget, kafk
                         void *context)
 {
     struct kafka_cursor cursor = *records;
-    struct kafka_reader reader = {.options.show_passwords = true, .max_records = UINT32_MAX};
+    struct kafka_batch_parser parser = {.options.show_passwords = true, .max_records = UINT32_MAX};
     struct kafka_record_set_entry entry;
 
     while (kafka_record_set_find_batch(&cursor, cursor.limit, budget) &&
            kafka_record_set_next(&cursor, &entry) == KAFKA_ITEM_COMPLETE) {
         if (kafka_attributes_codec(entry.batch.attributes) == KAFKA_CODEC_NONE) {
-            (void)kafka_reader_read(&reader, &entry, cursor.data, NULL, callback, context);
+            (void)kafka_parser_read(&parser, &entry, cursor.data, NULL, callback, context);
         }
     }
 }

@@ -6,7 +6,7 @@
 #include "wire/cursor.h"
 #include "wire/record/record.h"
 #include "wire/topic_names.h"
-#include "wire/record/reader.h"
+#include "wire/record/batch_parser.h"
 
 /* Parses a cluster metadata record value. Returns true for a valid TopicRecord; `mapping` then points into `data`. */
 bool kafka_topic_record_read(const uint8_t *data, const struct kafka_span *value, struct kafka_topic_mapping *mapping);

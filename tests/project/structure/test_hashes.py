@@ -28,6 +28,6 @@ def test_every_table_has_the_seeded_hash() -> None:
 def test_no_table_is_hidden_in_a_library() -> None:
     uses = {(file, name) for file, code in SOURCES.items() for name in HIDDEN_TABLE.findall(code)}
     assert uses == {
-        ("report/gui/dialogs.c", "g_intern_string"),  # titles of tables
-        ("report/names.c", "g_intern_string"),  # a prefix and a 16-bit number
+        ("analyzer/report/gui/dialogs.c", "g_intern_string"),  # titles of tables
+        ("analyzer/report/names.c", "g_intern_string"),  # a prefix and a 16-bit number
     }

@@ -86,8 +86,8 @@ def test_everything_is_done_once() -> None:
         "record_walks": batches,
         "records": records,
         "assumptions": 0,
-        "reader_checksums": 0,
-        "reader_decompressions": 0,
+        "parser_checksums": 0,
+        "parser_decompressions": 0,
     }
 
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "wire/payload/protobuf/reader.h"
+#include "wire/payload/protobuf/encoding.h"
 
 enum { NAME = 1, SET_FILE = 1 };
 enum { FILE_PACKAGE = 2, FILE_DEPENDENCY, FILE_MESSAGE, FILE_ENUM, FILE_EXTENSION = 7, FILE_OPTIONS, FILE_SYNTAX = 12 };

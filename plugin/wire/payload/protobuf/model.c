@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "wire/payload/protobuf/reader.h"
+#include "wire/payload/protobuf/encoding.h"
 
 #define MAX_SIZE        ((size_t)8 << 20)
 #define MAX_SCOPE_DEPTH 40

@@ -4,7 +4,7 @@
 #define KAFKA_WIRE_PAYLOAD_PROTOBUF_SCALAR_H
 
 #include "wire/payload/protobuf/model.h"
-#include "wire/payload/protobuf/reader.h"
+#include "wire/payload/protobuf/encoding.h"
 
 /* Truncates, sign-extends or zigzag-decodes a raw number. Unsigned results are to be cast to uint64_t. */
 int64_t kafka_pb_integer(enum kafka_pb_type type, uint64_t value);

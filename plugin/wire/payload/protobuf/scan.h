@@ -4,7 +4,7 @@
 #define KAFKA_WIRE_PAYLOAD_PROTOBUF_SCAN_H
 
 #include "wire/payload/protobuf/model.h"
-#include "wire/payload/protobuf/reader.h"
+#include "wire/payload/protobuf/encoding.h"
 
 struct kafka_pb_decoder {
     struct kafka_value_walk *walk;

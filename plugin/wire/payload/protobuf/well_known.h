@@ -4,7 +4,7 @@
 #define KAFKA_WIRE_PAYLOAD_PROTOBUF_WELL_KNOWN_H
 
 #include "wire/payload/protobuf/model.h"
-#include "wire/payload/protobuf/reader.h"
+#include "wire/payload/protobuf/encoding.h"
 
 #define KAFKA_PB_TEXT_SIZE 32
 #define KAFKA_PB_ANY_NAME  "google.protobuf.Any"

@@ -22,7 +22,7 @@ from kafka_pcap.packets import ACK, SYN
 from kafka_pcap.redact.boundaries import Message, confirmed
 from kafka_pcap.redact.streams import Connection, Flow, Stream, distance
 
-FORMAT_VERSION = 2  # Of the plugin's output, which plugin/stream/redaction.h describes.
+FORMAT_VERSION = 2  # Of the plugin's output, which plugin/analyzer/redaction.h describes.
 ITEM_HEADER = struct.Struct("!IIIIIII")
 RAW_IP_PCAP = struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
 MAX_SEGMENT = 65000

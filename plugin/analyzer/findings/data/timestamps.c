@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * implausible-timestamp and late-writes: the CreateTime of a batch is far from the time of the capture. Brokers apply
+ * retention and look up offsets by that timestamp. A batch is ANCIENT before MIN_PLAUSIBLE_MS, and FUTURE if more than
+ * MAX_AHEAD_MS ahead. A produced batch may also be LATE (is_late()) or OLD (MAX_AGE_MS). Batches are counted by topic
+ * and problem, and LATE ones also by client. Fetched batches count only if no produced batch has the problem.
+ */
+#include "analyzer/findings/detector.h"
+#include "model/partitions.h"
+
+#define HOUR_MS INT64_C(3600000)
+
+/* The year 2001. A time in seconds that is taken for milliseconds is in January 1970. */
+#define MIN_PLAUSIBLE_MS INT64_C(1000000000000)
+
+/* The default of message.timestamp.after.max.ms since Kafka 4.0, less some clock error. */
+#define MAX_AHEAD_MS (HOUR_MS - 60000)
+
+/* Older records are reported only if retention deletes them during the capture. */
+#define MAX_AGE_MS HOUR_MS
+
+/* A producer is late if this many batches in a row are this old, after it has been current. */
+#define MAX_CURRENT_MS 2000
+#define MIN_LATE_MS    20000
+#define MIN_LATE_RUN   5
+
+enum problem { NONE, ANCIENT, FUTURE, OLD, LATE };
+
+/* The batches with one problem that a client has produced to a topic, or else that it has fetched. */
+struct batches {
+    struct kafka_evidence evidence;
+    struct kafka_occurrence first;
+    int64_t count;
+    int64_t max_distance_ms;
+    int64_t timestamp; /* of the first one */
+    bool is_produced;
+};
+
+struct producer {
+    int64_t current_ms; /* when it last sent a batch that was current, or 0 */
+    int64_t timestamp;  /* of its latest batch */
+    unsigned late_run;
+};
+
+struct input {
+    struct kafka_occurrence batch;
+    enum problem problem;
+    int64_t timestamp;
+    int64_t distance_ms;
+    bool is_produced;
+};
+
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *batches;
+    struct kafka_lru *producers;
+};
+
+static void process(void *context, const void *data)
+{
+    const struct state *state = context;
+    const struct input *input = data;
+    const struct kafka_key key = {.topic = input->batch.partition->topic,
+                                  .client = input->problem == LATE ? input->batch.client : NULL,
+                                  .category = input->problem};
+    struct batches *batches = kafka_lru_get(state->batches, &key);
+
+    if (batches->count == 0 || (input->is_produced && !batches->is_produced)) {
+        *batches =
+            (struct batches){.first = input->batch, .timestamp = input->timestamp, .is_produced = input->is_produced};
+    }
+    if (input->is_produced == batches->is_produced) {
+        batches->count++;
+        batches->max_distance_ms = MAX(batches->max_distance_ms, input->distance_ms);
+        kafka_evidence_add(&batches->evidence, &input->batch.at);
+    }
+}
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new(history->scope, struct state);
+
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
+    state->batches = kafka_lru_new(history, sizeof(struct batches), KAFKA_LRU_LIMIT);
+    state->producers = kafka_lru_new_window(history, sizeof(struct producer), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+/*
+ * Tracks a batch, and returns whether MIN_LATE_RUN batches in a row have waited in the producer. Records from well
+ * before it was last current do not count, because they are being replayed.
+ */
+static bool is_late(const struct state *state, const struct kafka_key *key, int64_t timestamp, int64_t now)
+{
+    struct producer *producer = kafka_lru_get(state->producers, key);
+
+    producer->current_ms = now - timestamp <= MAX_CURRENT_MS ? now : producer->current_ms;
+    bool has_waited =
+        producer->current_ms > 0 && timestamp >= producer->current_ms - MIN_LATE_MS && now - timestamp >= MIN_LATE_MS;
+    producer->late_run = has_waited ? producer->late_run + (timestamp != producer->timestamp) : 0;
+    producer->timestamp = timestamp;
+    return producer->late_run >= MIN_LATE_RUN;
+}
+
+static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
+{
+    const struct state *state = context;
+    const struct kafka_record_set *set = entries->set;
+    struct kafka_create_times times = {.last = -1};
+    int64_t now =
+        kafka_time_between(&(nstime_t){1000000000, 0}, &message->info.at.time) / KAFKA_MILLISECOND + MIN_PLAUSIBLE_MS;
+    bool is_produced = set->origin == KAFKA_SET_PRODUCE;
+
+    kafka_create_times_add(&times, &entries->entry);
+    /* Skip batches without a CreateTime, and all batches if the capturing host's clock is not set. */
+    if (times.last < 0 || now <= MIN_PLAUSIBLE_MS || set->is_replication || entries->result == KAFKA_READ_CORRUPT) {
+        return;
+    }
+    const struct kafka_key key = {.topic = set->partition->topic, .client = message->sender->client};
+    enum problem problem = times.last < MIN_PLAUSIBLE_MS           ? ANCIENT
+                           : times.last - now > MAX_AHEAD_MS       ? FUTURE
+                           : !is_produced                          ? NONE
+                           : is_late(state, &key, times.last, now) ? LATE
+                           : now - times.last > MAX_AGE_MS         ? OLD
+                                                                   : NONE;
+    if (problem != NONE) {
+        kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, set->partition), problem,
+                                                          times.last, ABS(times.last - now), is_produced});
+    }
+}
+
+static void describe_problem(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                             const struct batches *batches)
+{
+    int64_t hours = (batches->max_distance_ms / (HOUR_MS / 2) + 1) / 2;
+    int64_t now_seconds = batches->evidence.first.time.secs;
+    int64_t scale = batches->timestamp / MAX(now_seconds, 1);
+    enum problem problem = kafka_lru_key(batches)->category;
+    bool is_in_seconds = problem == ANCIENT && batches->timestamp > now_seconds / 2 && scale < 2;
+
+    if (problem == LATE) {
+        kafka_finding_observe(report, finding, "Its earlier batches were current");
+    } else if (problem == OLD) {
+        kafka_finding_observe(
+            report, finding,
+            "They were up to %" PRId64 " h old, and the broker deleted some of them during the capture", hours);
+        finding->advice = KAFKA_ADVICE_IMPLAUSIBLE_TIMESTAMP_OLD;
+    } else if (problem == FUTURE && scale <= 500000) {
+        kafka_finding_observe(report, finding, "They were up to %" PRId64 " h ahead of the capture's clock", hours);
+    } else {
+        kafka_finding_observe(report, finding, "The first has the timestamp %" PRId64, batches->timestamp);
+    }
+    if (is_in_seconds || (problem == FUTURE && scale > 500000)) {
+        kafka_finding_explain(report, finding, "The timestamps are in %s instead of milliseconds",
+                              is_in_seconds ? "seconds" : "microseconds or nanoseconds");
+        finding->advice = KAFKA_ADVICE_IMPLAUSIBLE_TIMESTAMP_UNIT;
+    }
+}
+
+static void report_batches(struct kafka_finding_report *report, const struct batches *batches)
+{
+    const struct kafka_key *key = kafka_lru_key(batches);
+    const struct kafka_key subject = {.topic = key->topic, .client = batches->first.client};
+    const char *topic = kafka_describe_topic(report, key->topic);
+    struct kafka_finding *finding =
+        key->category == LATE
+            ? kafka_finding_add(report, KAFKA_FINDING_LATE_WRITES, &subject, &batches->evidence,
+                                "%s sent records of %s up to %s after their timestamps",
+                                kafka_name_client(subject.client), topic,
+                                kafka_describe_duration(report, batches->max_distance_ms * KAFKA_MILLISECOND))
+            : kafka_finding_add(report, KAFKA_FINDING_IMPLAUSIBLE_TIMESTAMP, &subject, &batches->evidence,
+                                "Records of %s have timestamps far in the %s", topic,
+                                key->category == FUTURE ? "future" : "past");
+
+    kafka_finding_observe(report, finding, "%s %s %" PRId64 " such batch%s",
+                          kafka_describe_client(report, subject.client), batches->is_produced ? "sent" : "received",
+                          batches->count, batches->count == 1 ? "" : "es");
+    describe_problem(report, finding, batches);
+    finding->count = batches->count;
+}
+
+static void report_findings(const void *context, struct kafka_finding_report *report)
+{
+    const struct state *state = context;
+
+    for (const struct batches *each = NULL; (each = kafka_lru_next(state->batches, each)) != NULL;) {
+        const struct kafka_produce_outcome outcome =
+            each->is_produced ? kafka_outcome_find(report->history, each->first.exchange, each->first.wire)
+                              : (struct kafka_produce_outcome){.append_time = -1};
+        enum problem problem = kafka_lru_key(each)->category;
+        bool is_deleted = outcome.base_offset >= 0 && kafka_partition_log_start(each->first.wire) > outcome.base_offset;
+        /* Ignore an implausible timestamp that the broker replaced or rejected. */
+        bool is_stored = outcome.append_time < 0 && outcome.error != KAFKA_ERROR_INVALID_TIMESTAMP;
+        if (problem == LATE || (is_stored && (problem != OLD || is_deleted))) {
+            report_batches(report, each);
+        }
+    }
+}
+
+const struct kafka_detector kafka_timestamps_detector = {
+    .create = create, .on_entry_end = on_entry_end, .report = report_findings};

@@ -1,0 +1,647 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * connection-dropped: connections end while work is pending.
+ *
+ * classify() assigns a cause to each connection that the broker's side closed or stopped acknowledging. Drops with the
+ * same client address, port and cause form a series. A restart also drops connections, but once per broker. A series is
+ * therefore reported only if it recurs on new connections (MIN_RECURRENCES, MIN_DURATION), if the listener kept running
+ * after a reset, or if the cause is evident from one drop. Otherwise, an oversized request is still a note. A wrong API
+ * version is reported as unsupported-version, and missing SASL as authentication-failing.
+ *
+ * A close between requests does no harm, unless the client overlooks it and sends its next request there. An idle
+ * timeout shows in two such closes after equal silences. It is a warning if the client gave up a write (idle_closes.h),
+ * and otherwise a note. A single close is a note if it followed a long silence and a write was given up.
+ */
+#include "analyzer/findings/network/idle_closes.h"
+#include "net/track/drops.h"
+#include "wire/partitions.h"
+#include "wire/schema/removed.h"
+
+/* A recurrence is a drop of a connection that was opened after the previous drop. */
+#define MIN_RECURRENCES 2
+
+/* Recurrences must span this time, because a broker that shuts down also closes new connections for a moment. */
+#define MIN_DURATION (500 * KAFKA_MILLISECOND)
+
+/* Events within this time count as immediate. It is too short for a broker to restart. */
+#define PROMPT (2000 * KAFKA_MILLISECOND)
+
+/* A connection without data for this long is idle. */
+#define MIN_IDLE (10000 * KAFKA_MILLISECOND)
+
+/* Two closes have the same idle timeout if it differs by at most one part in this many. */
+#define IDLE_TOLERANCE 20
+
+/* A time limit shows in at least this many connections, at an age of at least PROMPT. */
+#define MIN_AGES 3
+
+/* The first real request is among this many, because a client repeats ApiVersions if its version is rejected. */
+#define MAX_FIRST_REQUEST 3
+
+#define MAX_API_KEYS 128
+
+/* What the responses of a listener show. */
+struct listener {
+    uint32_t max_answered; /* bytes of the largest request */
+    bool is_open;          /* it answered a connection's first request without SASL */
+    struct {
+        bool is_known;
+        int16_t min;
+        int16_t max;
+    } versions[MAX_API_KEYS];
+};
+
+enum cause {
+    NO_DROP,
+    UNEXPLAINED,
+    NOT_OFFERED, /* the version is outside the listener's range */
+    REMOVED,     /* Kafka has removed the version */
+    MISSING_SASL,
+    OVERSIZED, /* the request is larger than any that the listener has answered */
+    ACKS_ZERO,
+    AFTER_IDLE,  /* the first request after a pause is reset or never acknowledged */
+    UNDELIVERED, /* data is not acknowledged, and no pause explains that */
+    AFTER_CLOSE, /* the broker's side had closed the idle connection before the request */
+};
+
+/* The end of one connection. */
+struct drop {
+    enum cause cause;
+    const struct kafka_exchange *request; /* the oldest that was pending, or NULL */
+    struct kafka_frame_time at;
+    int64_t idle; /* nanoseconds before that request, or before the close if that came first */
+};
+
+/* The drops with one cause between one client address and one port. */
+struct series {
+    struct kafka_link_tally links;
+    struct drop first;
+    int64_t recurrences;
+    int64_t resets;
+    uint32_t min_size; /* of the pending requests, in bytes */
+    bool is_lasting;   /* a recurrence followed the listener's first drop by MIN_DURATION */
+    bool is_survived;  /* the listener accepted a lasting connection promptly after a reset */
+    bool lacks_sasl;
+    int64_t aged; /* connections whose age at the close is known */
+    int64_t min_age;
+    int64_t max_age;
+    struct kafka_evidence closes; /* of the connections counted in `aged` */
+    int64_t max_working_age;      /* maximum age of a connection at its last response */
+    /* These apply only to AFTER_CLOSE: */
+    bool has_abandoned_write;
+    struct drop latest;
+    int64_t max_idle;
+    int64_t idle_timeout; /* the silence after which several connections were closed, or 0 */
+};
+
+/* The drops between one client address and one listener. */
+struct route {
+    struct kafka_frame_time first;
+    struct kafka_frame_time round; /* the first drop, or else the latest recurrence */
+    struct kafka_frame_time reset; /* the latest abrupt drop of a request */
+    struct series *reset_series;
+};
+
+struct state {
+    struct kafka_lru *listeners;
+    struct kafka_idle_closes idle_closes;
+};
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new(history->scope, struct state);
+
+    state->listeners = kafka_lru_new(history, sizeof(struct listener), 4096);
+    kafka_idle_closes_init(&state->idle_closes, history);
+    return state;
+}
+
+struct version_walk {
+    struct listener *listener;
+    int64_t key;
+};
+
+static void on_version(void *context, const struct kafka_partition_ref *partition G_GNUC_UNUSED,
+                       const struct kafka_leaf *leaf)
+{
+    struct version_walk *walk = context;
+
+    if (leaf->field->path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_ApiKey) {
+        walk->key = leaf->integer;
+    } else if (walk->key < 0 || walk->key >= MAX_API_KEYS) {
+        return;
+    } else if (leaf->field->path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_MinVersion) {
+        walk->listener->versions[walk->key].min = (int16_t)leaf->integer;
+    } else if (leaf->field->path == KAFKA_PATH_ApiVersionsResponse_ApiKeys_MaxVersion) {
+        walk->listener->versions[walk->key].max = (int16_t)leaf->integer;
+        walk->listener->versions[walk->key].is_known = true;
+    }
+}
+
+static void on_message(void *context, const struct kafka_decoded *message)
+{
+    const struct state *state = context;
+    bool is_early = message->exchange->number <= MAX_FIRST_REQUEST;
+
+    kafka_idle_closes_track(&state->idle_closes, message);
+    if (message->info.is_request || (!is_early && message->exchange->request_size < KAFKA_MIN_SIZE_LIMIT)) {
+        return;
+    }
+    struct listener *listener =
+        kafka_lru_get(state->listeners, &(struct kafka_key){.name = message->connection->broker.known.address});
+    listener->max_answered = MAX(listener->max_answered, message->exchange->request_size);
+    if (message->info.api_key == KAFKA_API_API_VERSIONS && !kafka_contents(message)->has_errors) {
+        (void)kafka_walk_partitions(&message->info.body, on_version, &(struct version_walk){listener, -1});
+    } else if (is_early && !listener->is_open) {
+        listener->is_open = kafka_is_first_without_sasl(message->connection, message->exchange);
+    }
+}
+
+static const struct listener *find_listener(const struct kafka_lru *listeners, const struct kafka_link *link)
+{
+    static const struct listener unknown;
+    const struct listener *listener = kafka_lru_find(listeners, &(struct kafka_key){.name = link->broker.address});
+
+    return listener != NULL ? listener : &unknown;
+}
+
+static enum cause explain_request(const struct listener *listener, const struct kafka_link *link,
+                                  const struct kafka_exchange *request)
+{
+    int16_t key = request->api_key;
+
+    if (!request->is_first_of_version || link->client->syn.frame == 0 || key == KAFKA_API_API_VERSIONS) {
+        return UNEXPLAINED;
+    }
+    if (key >= 0 && key < MAX_API_KEYS && listener->versions[key].is_known &&
+        (request->api_version < listener->versions[key].min || request->api_version > listener->versions[key].max)) {
+        return NOT_OFFERED;
+    }
+    /* Do not blame SASL for a request to a leader, because a client without SASL could not have found the leader. */
+    bool needs_leader = key == KAFKA_API_PRODUCE || key == KAFKA_API_FETCH || key == KAFKA_API_LIST_OFFSETS;
+    if (!needs_leader && request->number <= MAX_FIRST_REQUEST && !listener->is_open &&
+        link->connection->response_frame != 0 && kafka_is_first_without_sasl(link->connection, request)) {
+        return MISSING_SASL;
+    }
+    /* Ignore the advertised range for Produce, because Kafka 4.0 still advertises versions that it has removed. */
+    if (kafka_removed_in(key, request->api_version) != NULL &&
+        (key == KAFKA_API_PRODUCE || key >= MAX_API_KEYS || !listener->versions[key].is_known)) {
+        return REMOVED;
+    }
+    return UNEXPLAINED;
+}
+
+static bool is_reset(const struct kafka_link *link)
+{
+    return link->closed.frame != 0 && link->closed.frame == link->server->rst.frame;
+}
+
+/* Returns the nanoseconds without data before the client's latest burst, if the server has not answered it. */
+static int64_t idle_before_burst(const struct kafka_link *link)
+{
+    const struct kafka_tcp *tcp = link->tcp;
+
+    if (link->client->burst.frame <= link->server->last_payload.frame) {
+        return 0;
+    }
+    return link->client->burst.frame == tcp->first_payload_frame && link->client->syn.frame == 0
+               ? kafka_time_between(&tcp->all->first_time, &link->client->delivery.progress.time)
+               : link->client->burst.idle;
+}
+
+/* Returns whether the client sent a request after the close. A TLS alert is no request. */
+static bool is_used_after_close(const struct kafka_link *link)
+{
+    if (link->is_encrypted) {
+        return link->client->tls.data_frame >= link->closed.effective_frame;
+    }
+    return link->connection != NULL && link->connection->last_request->request_frame >= link->closed.effective_frame;
+}
+
+/* Returns the nanoseconds without data before the broker's side closed a connection that the client then used. */
+static int64_t idle_before_close(const struct kafka_link *link)
+{
+    const struct kafka_tls_flow *tls = &link->server->tls;
+
+    /* A closing alert is TCP payload, so the silence ends before it. */
+    if (tls->alert.frame != 0) {
+        return kafka_time_between(tls->data_frame != 0 ? &tls->data_time : &link->tcp->all->first_time,
+                                  &link->closed.time);
+    }
+    if (link->client->burst.frame < link->closed.effective_frame) {
+        return 0;
+    }
+    return idle_before_burst(link) - kafka_time_between(&link->closed.time, &link->client->delivery.progress.time);
+}
+
+/* Returns whether an encrypted connection closed soon after the client's unanswered record, or after its handshake. */
+static bool interrupts_tls(const struct kafka_link *link)
+{
+    const struct kafka_tls_flow *client = &link->client->tls;
+    bool is_young = link->client->syn.frame != 0 && link->tcp->tls_turns > 2 &&
+                    kafka_time_between(&link->tcp->first.time, &link->closed.time) <= PROMPT;
+    const struct kafka_tls_flow *server = &link->server->tls;
+    /* Use acknowledgments to check that the client sent last, because one direction may be captured late. */
+    bool is_last = client->data_frame > server->data_frame
+                       ? server->data_frame == 0 || server->data_received < client->data_end
+                       : client->data_frame != 0 && client->data_received >= server->data_end;
+
+    return is_young || (is_last && client->data_frame < link->closed.effective_frame &&
+                        kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
+}
+
+/*
+ * Returns whether the server's address became unreachable while the link was idle or closed, as when a restarted broker
+ * gets a new address. If the capture lacks the server's last bytes, it may also lack its close.
+ */
+static bool is_stale(const struct kafka_link *link)
+{
+    const struct kafka_tcp_flow *client = link->client;
+    const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(client);
+
+    return icmp != NULL && icmp->kind == KAFKA_ICMP_UNREACHABLE &&
+           (link->server->fin.frame != 0 || link->server->last.frame == 0 ||
+            kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame ||
+            (client->acknowledged >= client->sent.end && !kafka_addresses_equal(&icmp->sender, &client->sender)));
+}
+
+static struct drop classify(const struct kafka_lru *listeners, const struct kafka_link *link)
+{
+    const struct kafka_connection *connection = link->connection;
+    struct drop drop = {NO_DROP, connection != NULL ? kafka_find_oldest_unanswered(connection) : NULL,
+                        kafka_link_end(link), idle_before_burst(link)};
+    bool is_closed = link->closed.frame != 0 && !link->closed.by_client;
+
+    if (kafka_link_has_invalid_data(link) || link->tcp->tls_failure != NULL || link->tcp->talker == NULL ||
+        is_stale(link)) {
+        return drop;
+    }
+    if (kafka_flow_stuck_time(link->client) > 0 &&
+        (!is_closed || link->closed.frame > link->client->delivery.progress.frame)) {
+        drop.at = link->client->delivery.progress;
+        drop.cause = drop.idle >= MIN_IDLE && kafka_tcp_pending_icmp(link->client) == NULL ? AFTER_IDLE : UNDELIVERED;
+        return drop;
+    }
+    /* Count lasting ICMP errors as a drop. If the client's own firewall rejects packets, only errors are captured. */
+    const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(link->client);
+    if (icmp != NULL && icmp->kind != KAFKA_ICMP_TOO_BIG &&
+        kafka_time_between(&icmp->since.time, &icmp->at.time) >= PROMPT) {
+        drop.at = icmp->since;
+        drop.cause = UNDELIVERED;
+        return drop;
+    }
+    /* Ignore a close that follows capture drops, which may hide a response or an earlier close. */
+    if (!is_closed || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame) {
+        return drop;
+    }
+    bool was_pending = drop.request != NULL && drop.request->request_frame < link->closed.effective_frame;
+    if (!is_reset(link) && !was_pending && is_used_after_close(link) && idle_before_close(link) >= PROMPT) {
+        drop.idle = idle_before_close(link);
+        drop.cause = AFTER_CLOSE;
+        return drop;
+    }
+    if (!was_pending) {
+        drop.request = NULL;
+    }
+    bool is_prompt = kafka_time_between(&link->tcp->last_data, &link->closed.time) <= PROMPT;
+    const struct kafka_exchange *large = kafka_link_large_request(link);
+    if (is_reset(link) && is_prompt && drop.idle >= MIN_IDLE &&
+        link->client->acknowledged <= link->client->burst.start) {
+        drop.cause = AFTER_IDLE;
+    } else if (connection != NULL && large != NULL && is_prompt &&
+               large->request_frame < link->closed.effective_frame &&
+               large->request_size > find_listener(listeners, link)->max_answered) {
+        drop.request = large;
+        drop.cause = explain_request(find_listener(listeners, link), link, large);
+        drop.cause = drop.cause == UNEXPLAINED ? OVERSIZED : drop.cause;
+    } else if (connection != NULL && connection->last_acks_zero != NULL &&
+               kafka_may_be_rejected(connection->last_acks_zero, &link->closed)) {
+        drop.request = connection->last_acks_zero;
+        drop.cause = explain_request(find_listener(listeners, link), link, drop.request);
+        drop.cause = drop.cause == UNEXPLAINED && !is_reset(link) ? ACKS_ZERO : drop.cause;
+    } else if (drop.request != NULL && !link->closed.may_be_middlebox) {
+        /* Ignore an orderly close during a long poll. A consumer always has one pending, and safely repeats it. */
+        bool is_poll = drop.request->api_key == KAFKA_API_FETCH && !drop.request->is_first_of_version;
+        drop.cause =
+            is_poll && !is_reset(link) ? NO_DROP : explain_request(find_listener(listeners, link), link, drop.request);
+    } else if ((is_reset(link) && is_prompt) || (link->is_encrypted && interrupts_tls(link))) {
+        drop.cause = UNEXPLAINED;
+    }
+    /* Leave connections that never worked to the attempts detector. */
+    if (drop.cause == UNEXPLAINED && kafka_link_is_rejected(link)) {
+        drop.cause = NO_DROP;
+    }
+    return drop;
+}
+
+static void add_age(struct series *series, const struct kafka_link *link)
+{
+    int64_t age = kafka_time_between(&link->tcp->first.time, &link->closed.time);
+    const nstime_t *working = link->is_encrypted ? &link->server->tls.data_time : &link->server->last_payload.time;
+
+    if (link->client->syn.frame == 0 || link->closed.frame == 0) {
+        return;
+    }
+    series->min_age = series->aged++ == 0 ? age : MIN(series->min_age, age);
+    series->max_age = MAX(series->max_age, age);
+    series->max_working_age = MAX(series->max_working_age, kafka_time_between(&link->tcp->first.time, working));
+    series->lacks_sasl |=
+        !link->is_encrypted && (link->connection == NULL || link->connection->authentications == NULL);
+    kafka_evidence_add(&series->closes, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
+}
+
+/* Looks for an idle timeout. A restart also closes idle connections, but all at once and after any silence. */
+static void add_idle_close(struct series *series, const struct kafka_idle_closes *closes, const struct kafka_link *link,
+                           const struct drop *drop)
+{
+    const struct drop *previous = &series->latest;
+    int64_t tolerance = drop->idle / IDLE_TOLERANCE;
+    int64_t distance = kafka_time_between(&previous->at.time, &drop->at.time);
+    bool is_repeated = previous->at.frame != 0 && ABS(drop->idle - previous->idle) <= tolerance;
+    bool is_one_event = ABS(distance) <= MAX(PROMPT, tolerance);
+    bool is_disproved = kafka_survived_silence(closes, link) > drop->idle + tolerance;
+
+    if (is_repeated && !is_one_event && !is_disproved) {
+        series->idle_timeout = drop->idle;
+    }
+    series->has_abandoned_write |= kafka_has_abandoned_write(closes, link);
+    series->max_idle = MAX(series->max_idle, drop->idle);
+    series->latest = *drop;
+}
+
+static void add_drop(struct series *series, struct route *route, const struct kafka_link *link, const struct drop *drop)
+{
+    uint32_t size = drop->request != NULL ? drop->request->request_size : 0;
+
+    if (series->links.count == 0) {
+        series->first = *drop;
+        series->min_size = size;
+    }
+    series->min_size = MIN(series->min_size, size);
+    kafka_link_tally_add(&series->links, link);
+    if (drop->request != NULL) {
+        kafka_evidence_add(&series->links.evidence,
+                           &(struct kafka_frame_time){drop->request->request_frame, drop->request->request_time});
+    }
+    kafka_evidence_add(&series->links.evidence, &drop->at);
+    if (drop->at.frame != link->closed.frame) {
+        kafka_evidence_add(&series->links.evidence, &link->client->last);
+    }
+    series->resets += is_reset(link);
+    add_age(series, link);
+    if (route->first.frame == 0) {
+        route->first = route->round = drop->at;
+    } else if (link->client->syn.frame > route->round.frame) {
+        route->round = drop->at;
+        series->recurrences++;
+        series->is_lasting |= kafka_time_between(&route->first.time, &drop->at.time) >= MIN_DURATION;
+    }
+    if (is_reset(link) && (drop->request != NULL || link->is_encrypted)) {
+        route->reset = drop->at;
+        route->reset_series = series;
+    }
+}
+
+static void check_survival(const struct route *route, const struct kafka_link *link)
+{
+    if (route->reset_series != NULL && link->client->syn.frame > route->reset.frame &&
+        link->server->last_payload.frame != 0 &&
+        kafka_time_between(&route->reset.time, &link->tcp->first.time) <= PROMPT &&
+        kafka_time_between(&route->reset.time, &link->server->last_payload.time) > PROMPT) {
+        route->reset_series->is_survived = true;
+    }
+}
+
+/*
+ * Reports the ages of the connections if they suggest a time limit. A broker ends an expired SASL session at the next
+ * request, whereas a proxy's limit applies at an exact age.
+ */
+static void describe_time_limit(struct kafka_finding_report *report, struct kafka_finding *finding,
+                                const struct series *series)
+{
+    int64_t tolerance = series->min_age / 50 + 100 * KAFKA_MILLISECOND;
+    int64_t spread = series->max_age - series->min_age;
+    bool is_similar = spread <= series->min_age / 5;
+    bool has_expired = !series->links.first->is_encrypted && series->max_working_age <= series->min_age + tolerance;
+    bool may_be_session = !series->lacks_sasl && series->resets < series->links.count && (is_similar || has_expired);
+    /* Rule out a single event, which also gives equal ages if the connections opened together. */
+    bool is_one_event = kafka_evidence_duration(&series->closes) - spread < PROMPT;
+
+    if (series->aged < MIN_AGES || series->min_age < PROMPT || is_one_event || (!is_similar && !may_be_session)) {
+        return;
+    }
+    const char *youngest = kafka_describe_duration(report, series->min_age);
+    const char *oldest = kafka_describe_duration(report, series->max_age);
+    kafka_finding_observe(
+        report, finding, "All %" PRId64 "%s were %s old", series->aged,
+        series->aged < series->links.count ? " whose start was captured" : "",
+        g_str_equal(youngest, oldest) ? oldest : wmem_strdup_printf(report->scope, "%s to %s", youngest, oldest));
+    if (may_be_session || spread <= tolerance) {
+        finding->advice =
+            may_be_session ? KAFKA_ADVICE_CONNECTION_DROPPED_SESSION : KAFKA_ADVICE_CONNECTION_DROPPED_LIFETIME;
+    }
+}
+
+static void describe_idle_close(struct kafka_finding_report *report, struct kafka_finding *finding,
+                                const struct series *series)
+{
+    if (series->idle_timeout > 0) {
+        kafka_finding_explain(report, finding,
+                              "The broker's side closes connections after %s of silence. The client notices only when "
+                              "its next request fails",
+                              kafka_describe_duration(report, series->idle_timeout));
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_IDLE_TIMEOUT;
+        finding->severity = series->has_abandoned_write ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+    } else {
+        kafka_finding_observe(report, finding, "The broker's side had closed %s after at least %s of silence",
+                              series->links.count == 1 ? "it" : "one",
+                              kafka_describe_duration(report, series->max_idle));
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_CLOSED;
+        finding->severity = KAFKA_FINDING_NOTE;
+    }
+    if (series->has_abandoned_write) {
+        kafka_finding_observe(report, finding, "A failed write was not retried within %s",
+                              kafka_describe_duration(report, KAFKA_MAX_RETRY_DELAY));
+    }
+}
+
+static const char *describe_request(const struct kafka_finding_report *report, const struct kafka_exchange *request)
+{
+    const struct kafka_api *api = kafka_api_find(request->api_key);
+
+    return wmem_strdup_printf(report->scope, "%s v%d", api != NULL ? api->name : "an unknown API",
+                              request->api_version);
+}
+
+static void describe_cause(const struct kafka_lru *listeners, struct kafka_finding_report *report,
+                           struct kafka_finding *finding, const struct series *series)
+{
+    const struct kafka_exchange *request = series->first.request;
+    const struct listener *listener = find_listener(listeners, series->links.first);
+
+    switch (series->first.cause) {
+    case NOT_OFFERED:
+        kafka_finding_explain(report, finding, "The client sends %s, but the broker supports versions %d to %d",
+                              describe_request(report, request), listener->versions[request->api_key].min,
+                              listener->versions[request->api_key].max);
+        break;
+    case REMOVED:
+        kafka_finding_observe(report, finding, "The client sends %s, which Kafka %s removed",
+                              describe_request(report, request),
+                              kafka_removed_in(request->api_key, request->api_version));
+        finding->advice = KAFKA_ADVICE_UNSUPPORTED_VERSION_REMOVED;
+        break;
+    case MISSING_SASL:
+        kafka_finding_observe(report, finding,
+                              "The client omits SASL, and each was closed at the first request after ApiVersions");
+        finding->advice = KAFKA_ADVICE_AUTHENTICATION_FAILING_NO_SASL;
+        break;
+    case OVERSIZED:
+        kafka_finding_observe(report, finding, "The %srequest had %" PRIu32 " bytes",
+                              series->links.count == 1 ? "" : "smallest ", series->min_size - KAFKA_LENGTH_SIZE);
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_OVERSIZED;
+        break;
+    case ACKS_ZERO:
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO;
+        break;
+    case AFTER_IDLE:
+        kafka_finding_observe(report, finding, "The first had been idle for %s",
+                              kafka_describe_duration(report, series->first.idle));
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_IDLE;
+        break;
+    case AFTER_CLOSE:
+        describe_idle_close(report, finding, series);
+        break;
+    case UNDELIVERED:
+        if (series->links.icmp != NULL && series->links.icmp->kind == KAFKA_ICMP_REJECTED) {
+            finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_BLOCKED;
+        } else {
+            kafka_finding_observe(report, finding, "TCP did not acknowledge the requests");
+            finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_UNRESPONSIVE;
+        }
+        break;
+    default:
+        describe_time_limit(report, finding, series);
+        break;
+    }
+}
+
+static const char *describe_drops(const struct kafka_finding_report *report, const struct series *series)
+{
+    switch (series->first.cause) {
+    case NOT_OFFERED:
+    case REMOVED:
+        return wmem_strdup_printf(report->scope, "closed after a request for %s",
+                                  describe_request(report, series->first.request));
+    case MISSING_SASL:
+        return "closed without authentication";
+    case OVERSIZED:
+        return "closed during a large request";
+    case ACKS_ZERO:
+        return "closed after a write with acks=0";
+    case AFTER_IDLE:
+        return series->resets > 0 ? "reset after a pause" : "unresponsive after a pause";
+    case AFTER_CLOSE:
+        return "already closed when a request was sent";
+    case UNDELIVERED:
+        return series->links.icmp != NULL ? "blocked" : "unresponsive";
+    default:
+        return series->resets == series->links.count ? "reset while in use" : "closed while in use";
+    }
+}
+
+static void report_series(const struct kafka_lru *listeners, struct kafka_finding_report *report,
+                          const struct series *series)
+{
+    enum cause cause = series->first.cause;
+    const struct kafka_link_tally *links = &series->links;
+    bool is_recurring = series->recurrences >= MIN_RECURRENCES && series->is_lasting;
+    bool is_evident = cause == NOT_OFFERED || cause == ACKS_ZERO || cause == AFTER_IDLE || cause == UNDELIVERED;
+    bool is_harmful = is_recurring || is_evident || series->is_survived;
+
+    if (cause == AFTER_CLOSE) {
+        bool may_be_timeout = series->max_idle >= MIN_IDLE && series->has_abandoned_write;
+        is_harmful = series->idle_timeout > 0 || may_be_timeout;
+    }
+    if (!is_harmful && cause != OVERSIZED) {
+        return;
+    }
+    enum kafka_finding_kind kind = cause == NOT_OFFERED || cause == REMOVED ? KAFKA_FINDING_UNSUPPORTED_VERSION
+                                   : cause == MISSING_SASL                  ? KAFKA_FINDING_AUTHENTICATION_FAILING
+                                                                            : KAFKA_FINDING_CONNECTION_DROPPED;
+    struct kafka_finding *finding = kafka_link_tally_report(
+        report, kind, links, "%s from %s to %s %s %s", kafka_describe_count(report, links->count, "connection"),
+        kafka_link_tally_client_name(report, links), kafka_link_tally_server_name(report, links),
+        links->count == 1 ? "was" : "were", describe_drops(report, series));
+    if (cause != UNDELIVERED && cause != AFTER_IDLE && cause != AFTER_CLOSE) {
+        kafka_finding_observe(report, finding, "The broker's side ended %s", links->count == 1 ? "it" : "them");
+    }
+    finding->severity = is_recurring || cause == NOT_OFFERED ? KAFKA_FINDING_ERROR
+                        : is_harmful                         ? KAFKA_FINDING_WARNING
+                                                             : KAFKA_FINDING_NOTE;
+    describe_cause(listeners, report, finding, series);
+}
+
+/* Returns whether the path detector has found the reason for which the link's data does not arrive. */
+static bool is_black_hole(const struct kafka_link *link, bool has_black_hole)
+{
+    return has_black_hole && (kafka_flow_is_stuck_at_size(link->client) || kafka_flow_is_stuck_at_size(link->server));
+}
+
+/* Returns the set of hosts that have lost busy connections. Idleness then does not explain the loss of others. */
+static struct kafka_lru *find_cut_hosts(const struct kafka_lru *listeners, const struct kafka_finding_report *report,
+                                        struct kafka_links links)
+{
+    struct kafka_lru *hosts = kafka_lru_new_totals(report->scope, 0);
+
+    for (const struct kafka_link *link = links.begin; link < links.end; link++) {
+        const struct kafka_key host = kafka_host_key(link->client);
+        if (classify(listeners, link).cause == UNDELIVERED) {
+            (void)kafka_lru_add(hosts, &host);
+        }
+    }
+    return hosts;
+}
+
+static void report_findings(const void *context, struct kafka_finding_report *report)
+{
+    const struct state *state = context;
+    const struct kafka_links links = kafka_links_collect(report);
+    struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct series));
+    struct kafka_lru *routes = kafka_lru_new_totals(report->scope, sizeof(struct route));
+    bool has_black_hole = kafka_finding_report_has_kind(report, KAFKA_FINDING_MTU_BLACK_HOLE);
+    const struct kafka_lru *cut_hosts = find_cut_hosts(state->listeners, report, links);
+
+    for (const struct kafka_link *link = links.begin; link < links.end; link++) {
+        struct drop drop = classify(state->listeners, link);
+        const struct kafka_key host = kafka_host_key(link->client);
+        struct kafka_key key = kafka_route_key(report, link, link->broker.listener);
+        struct route *route = kafka_lru_get(routes, &key);
+        check_survival(route, link);
+        if (drop.cause == AFTER_IDLE && kafka_lru_find(cut_hosts, &host) != NULL) {
+            drop.cause = is_reset(link) ? UNEXPLAINED : UNDELIVERED;
+        }
+        if (drop.cause != NO_DROP && !is_black_hole(link, has_black_hole)) {
+            /* Keep listeners apart only for undelivered data. The other causes usually concern the client. */
+            key.name = drop.cause == UNDELIVERED ? key.name : NULL;
+            /* A load balancer has one idle timeout, but may have a port for each broker. */
+            key.endpoint.port = drop.cause == AFTER_CLOSE ? 0 : link->server->sender.port;
+            key.category = drop.cause;
+            struct series *series = kafka_lru_get(all, &key);
+            add_drop(series, route, link, &drop);
+            if (drop.cause == AFTER_CLOSE) {
+                add_idle_close(series, &state->idle_closes, link, &drop);
+            }
+        }
+    }
+    for (const struct series *each = NULL; (each = kafka_lru_next(all, each)) != NULL;) {
+        report_series(state->listeners, report, each);
+    }
+}
+
+const struct kafka_detector kafka_closes_detector = {
+    .create = create,
+    .on_message = on_message,
+    .report = report_findings,
+    .reports_last = true,
+};
