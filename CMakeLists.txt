@@ -7,8 +7,10 @@ project(
     DESCRIPTION "Wireshark plugin that decodes the Kafka protocol"
     LANGUAGES C)
 
+include(CMakeDependentOption)
+option(KAFKA_ANALYZER "Build the analyzer (findings, tables and redaction) along with the dissector" ON)
 option(KAFKA_INSTALL_USER_PLUGIN "Install into the personal plugin directory instead of the global one" OFF)
-option(KAFKA_TESTS "Build the tests" ON)
+cmake_dependent_option(KAFKA_TESTS "Build the tests" ON KAFKA_ANALYZER OFF)
 option(KAFKA_WARNINGS_AS_ERRORS "Treat compiler warnings as errors" ON)
 option(KAFKA_LTO "Use link-time optimization in optimized builds with GCC" ON)
 option(KAFKA_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
@@ -24,27 +26,38 @@ endif()
 include(KafkaCompiler)
 include(KafkaSchema)
 
+# kafka_add_library(NAME PATTERN...): adds a static library of the matching sources, for the plugins and the tests.
+function(kafka_add_library name)
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${ARGN})
+    add_library(${name} STATIC EXCLUDE_FROM_ALL ${sources})
+    add_dependencies(${name} kafka_schema)
+    set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    target_link_libraries(${name} PRIVATE kafka_compiler)
+    target_compile_options(${name} PRIVATE ${KAFKA_LIBRARY_OPTIONS})
+endfunction()
+
 # plugin/wire parses the wire format. It does not depend on Wireshark, so unit tests and fuzzers can link it alone.
-file(GLOB_RECURSE KAFKA_WIRE_SOURCES CONFIGURE_DEPENDS plugin/wire/*.c)
-add_library(kafka_wire STATIC EXCLUDE_FROM_ALL ${KAFKA_WIRE_SOURCES} ${KAFKA_GENERATED_WIRE_SOURCES})
-add_dependencies(kafka_wire kafka_schema)
-set_target_properties(kafka_wire PROPERTIES POSITION_INDEPENDENT_CODE ON)
+kafka_add_library(kafka_wire plugin/wire/*.c)
+target_sources(kafka_wire PRIVATE ${KAFKA_GENERATED_WIRE_SOURCES})
 target_include_directories(kafka_wire PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/plugin" "${KAFKA_GENERATED_DIR}")
-target_link_libraries(kafka_wire PUBLIC kafka_libraries PRIVATE kafka_compiler)
+target_link_libraries(kafka_wire PUBLIC kafka_libraries)
 
 # The layers that keep state across messages need wsutil (wmem, nstime) but not epan, so unit tests and fuzzers can
 # link them too.
-file(
-    GLOB_RECURSE KAFKA_HISTORY_SOURCES CONFIGURE_DEPENDS
-    plugin/net/*.c plugin/model/*.c plugin/history/*.c plugin/analyzer/measure/*.c plugin/payload/*.c plugin/analyzer/redact/*.c
-    plugin/analyzer/findings/*.c plugin/containers/*.c)
-list(APPEND KAFKA_HISTORY_SOURCES "${KAFKA_GENERATED_ADVICE}")
-add_library(kafka_history STATIC EXCLUDE_FROM_ALL ${KAFKA_HISTORY_SOURCES})
-set_target_properties(kafka_history PROPERTIES POSITION_INDEPENDENT_CODE ON)
+kafka_add_library(
+    kafka_history plugin/containers/*.c plugin/net/*.c plugin/model/*.c plugin/history/*.c plugin/payload/*.c)
 target_include_directories(kafka_history SYSTEM PUBLIC "${Wireshark_INCLUDE_DIR}")
-target_link_libraries(kafka_history PUBLIC kafka_wire wsutil PkgConfig::GLIB PRIVATE kafka_compiler)
+target_link_libraries(kafka_history PUBLIC kafka_wire wsutil PkgConfig::GLIB)
 
-# The fuzzers need only the two libraries above.
+# The same goes for the analyzer, except for its tables and its connection to the dissector.
+if(KAFKA_ANALYZER)
+    kafka_add_library(
+        kafka_analyzer plugin/analyzer/findings/*.c plugin/analyzer/measure/*.c plugin/analyzer/redact/*.c)
+    target_sources(kafka_analyzer PRIVATE "${KAFKA_GENERATED_ADVICE}")
+    target_link_libraries(kafka_analyzer PUBLIC kafka_history)
+endif()
+
+# The fuzzers need only the libraries above.
 if(NOT KAFKA_FUZZ)
     # Wireshark on macOS looks in "4-6" rather than "4.6". The installer of a release archive handles that itself.
     set(KAFKA_SERIES_DIR "${KAFKA_WIRESHARK_SERIES}")
@@ -55,26 +68,27 @@ if(NOT KAFKA_FUZZ)
     # The dissector plugin. The output directory is laid out for use as WIRESHARK_PLUGIN_DIR.
     file(
         GLOB_RECURSE KAFKA_PLUGIN_SOURCES CONFIGURE_DEPENDS
-        plugin/plugin.c plugin/view/*.c plugin/analyzer/report/*.c plugin/analyzer/marks.c plugin/analyzer/redaction.c plugin/segment/*.c plugin/stream/*.c plugin/host/*.c)
-    add_library(kafka MODULE ${KAFKA_PLUGIN_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})
-    if(KAFKA_USES_LTO)
-        # Compile the libraries' sources in, so that link-time optimization covers them but not every test program.
-        target_sources(kafka PRIVATE ${KAFKA_HISTORY_SOURCES} ${KAFKA_WIRE_SOURCES} ${KAFKA_GENERATED_WIRE_SOURCES})
-        set_target_properties(kafka_history kafka_wire PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
+        plugin/view/*.c plugin/segment/*.c plugin/stream/*.c plugin/host/*.c)
+    add_library(kafka MODULE plugin/plugin.c ${KAFKA_PLUGIN_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})
+    if(KAFKA_ANALYZER)
+        file(GLOB_RECURSE KAFKA_REPORT_SOURCES CONFIGURE_DEPENDS plugin/analyzer/report/*.c)
+        target_sources(
+            kafka PRIVATE
+            plugin/analyzer/marks.c plugin/analyzer/redaction.c plugin/analyzer/register.c ${KAFKA_REPORT_SOURCES})
+        target_link_libraries(kafka PRIVATE kafka_analyzer)
     else()
-        target_link_libraries(kafka PRIVATE kafka_history)
+        target_sources(kafka PRIVATE plugin/analyzer/disabled.c)
     endif()
     add_dependencies(kafka kafka_schema)
     set_target_properties(
         kafka PROPERTIES
         PREFIX ""
         LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/plugins/${KAFKA_SERIES_DIR}/epan")
-    target_include_directories(kafka PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/plugin" "${KAFKA_GENERATED_DIR}")
     target_compile_definitions(kafka PRIVATE KAFKA_PLUGIN_VERSION="${PROJECT_VERSION}")
     if(KAFKA_TESTS)
         set_source_files_properties(plugin/host/work_counts.c PROPERTIES COMPILE_DEFINITIONS KAFKA_TEST_HOOKS)
     endif()
-    target_link_libraries(kafka PRIVATE kafka_libraries kafka_compiler kafka_module epan wiretap wsutil PkgConfig::GLIB)
+    target_link_libraries(kafka PRIVATE kafka_history kafka_compiler kafka_module epan wiretap wsutil PkgConfig::GLIB)
 
     # A separate wiretap plugin provides the log segment reader to capinfos, editcap and mergecap, which do not load
     # dissector plugins.

@@ -29,7 +29,7 @@ END
 }
 
 dir=build
-options=(-DKAFKA_TESTS=ON -DKAFKA_SANITIZE=OFF -DKAFKA_LTO=ON)
+options=(-DKAFKA_ANALYZER=ON -DKAFKA_TESTS=ON -DKAFKA_SANITIZE=OFF -DKAFKA_LTO=ON)
 selection=()
 case ${1:-} in
     --help | -h) usage && exit ;;

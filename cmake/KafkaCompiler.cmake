@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Compiler and linker options: kafka_compiler applies to all code, kafka_module to the plugins only.
+# Compiler and linker options: kafka_compiler applies to all code, kafka_module to the plugins only, and
+# KAFKA_LIBRARY_OPTIONS to the static libraries.
 
 set(CMAKE_C_VISIBILITY_PRESET hidden)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -46,7 +47,10 @@ else()
         $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE>
         $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=2>)
     if(KAFKA_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-        set(KAFKA_USES_LTO ON)
+        # The static libraries are compiled once, to both intermediate and machine code. The plugins optimize the
+        # former. Test programs link the latter, which is much faster.
+        set(KAFKA_LIBRARY_OPTIONS -flto=auto -ffat-lto-objects)
+        target_link_options(kafka_compiler INTERFACE "$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-fno-lto>")
         target_compile_options(kafka_module INTERFACE -flto=auto)
         target_link_options(kafka_module INTERFACE -flto=auto)
     endif()

@@ -15,7 +15,6 @@ set(
     "${KAFKA_GENERATED_DIR}/password_configs_data.c" "${KAFKA_GENERATED_DIR}/privacy_data.c"
     "${KAFKA_GENERATED_DIR}/removed_data.c")
 set(KAFKA_GENERATED_VIEW_SOURCES "${KAFKA_GENERATED_DIR}/display_data.c" "${KAFKA_GENERATED_DIR}/values_data.c")
-set(KAFKA_GENERATED_ADVICE "${KAFKA_GENERATED_DIR}/advice_data.c")
 
 file(
     GLOB_RECURSE KAFKA_SCHEMA_FILES CONFIGURE_DEPENDS
@@ -39,14 +38,17 @@ add_custom_command(
     DEPENDS ${KAFKA_SCHEMA_FILES}
     COMMENT "Compiling the schema"
     VERBATIM)
-add_custom_command(
-    OUTPUT "${KAFKA_GENERATED_ADVICE}"
-    BYPRODUCTS "${KAFKA_GENERATED_DIR}/advice_ids.h"
-    COMMAND "${Python3_EXECUTABLE}" -B -m tools.advice "${KAFKA_GENERATED_DIR}"
-    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
-    DEPENDS plugin/analyzer/findings/advice.ini tools/advice.py
-    COMMENT "Compiling the advice"
-    VERBATIM)
+if(KAFKA_ANALYZER)
+    set(KAFKA_GENERATED_ADVICE "${KAFKA_GENERATED_DIR}/advice_data.c")
+    add_custom_command(
+        OUTPUT "${KAFKA_GENERATED_ADVICE}"
+        BYPRODUCTS "${KAFKA_GENERATED_DIR}/advice_ids.h"
+        COMMAND "${Python3_EXECUTABLE}" -B -m tools.advice "${KAFKA_GENERATED_DIR}"
+        WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
+        DEPENDS plugin/analyzer/findings/advice.ini tools/advice.py
+        COMMENT "Compiling the advice"
+        VERBATIM)
+endif()
 # A single target owns the commands, so that parallel builds do not run them twice.
 add_custom_target(
-    kafka_schema DEPENDS ${KAFKA_GENERATED_WIRE_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES} "${KAFKA_GENERATED_ADVICE}")
+    kafka_schema DEPENDS ${KAFKA_GENERATED_WIRE_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES} ${KAFKA_GENERATED_ADVICE})

@@ -14,7 +14,7 @@ if(NOT KAFKA_FUZZ)
         get_filename_component(name "${source}" NAME_WE)
         add_executable(${name} "${source}")
         target_include_directories(${name} PRIVATE unit)
-        target_link_libraries(${name} PRIVATE kafka_history kafka_wire kafka_compiler PkgConfig::CMOCKA)
+        target_link_libraries(${name} PRIVATE kafka_analyzer kafka_compiler PkgConfig::CMOCKA)
         add_test(NAME ${name} COMMAND ${name})
         set_tests_properties(
             ${name} PROPERTIES LABELS unit TIMEOUT 120 ENVIRONMENT ASAN_OPTIONS=detect_stack_use_after_return=1)
@@ -58,7 +58,7 @@ if(KAFKA_FUZZ)
     foreach(source IN LISTS KAFKA_FUZZERS)
         get_filename_component(name "${source}" NAME_WE)
         add_executable(${name} "${source}")
-        target_link_libraries(${name} PRIVATE kafka_history kafka_wire kafka_compiler -fsanitize=fuzzer)
+        target_link_libraries(${name} PRIVATE kafka_analyzer kafka_compiler -fsanitize=fuzzer)
     endforeach()
     return()
 endif()
@@ -147,8 +147,9 @@ foreach(
     project/structure project/docs host/test_registration.py wire/malformed/test_malformed.py
     wire/records/test_dissector_checks.py stream/framing/test_streams.py stream/heuristics/test_roles.py
     history/test_lag.py history/test_payloads.py history/test_schema_sources.py history/test_transactions.py
-    view/captures/test_golden.py view/masking/test_escapes.py view/sasl/test_captures.py analyzer/report/test_tables.py
-    analyzer/findings/test_cluster.py analyzer/findings/test_data.py segment/test_files.py)
+    view/captures/test_golden.py view/masking/test_escapes.py view/sasl/test_captures.py
+    analyzer/report/test_tables.py analyzer/findings/test_cluster.py analyzer/findings/test_data.py
+    segment/test_files.py)
     string(REGEX REPLACE "/(test_)?" "-" name "smoke/${path}")
     string(REPLACE ".py" "" name "${name}")
     kafka_add_pytest(${name} "${Python3_EXECUTABLE}" smoke tests/${path} CONFIGURATIONS quick)
@@ -183,9 +184,9 @@ endforeach()
 set(cost 1000)
 foreach(
     name
-    kafka_pcap-browser kafka_pcap kafka_pcap-record kafka_pcap-redact analyzer-findings analyzer-report history view-captures
-    wire-records wire-malformed stream-recovery stream-transport analyzer-report-overview stream-framing view-masking view-sasl
-    wire-conformance)
+    kafka_pcap-browser kafka_pcap kafka_pcap-record kafka_pcap-redact analyzer-findings analyzer-report history
+    view-captures wire-records wire-malformed stream-recovery stream-transport analyzer-report-overview stream-framing
+    view-masking view-sasl wire-conformance)
     if(TEST pytest-${name})
         set_tests_properties(pytest-${name} PROPERTIES COST ${cost})
     endif()

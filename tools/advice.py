@@ -56,7 +56,11 @@ def render_constants(entries: list[Entry]) -> str:
 
 
 def render_source(entries: list[Entry]) -> str:
-    lines = [C_HEADER + '#include "analyzer/findings/advice.h"\n', "#include <stddef.h>\n", '#include "wire/schema/schema.h"\n']
+    lines = [
+        C_HEADER + '#include "analyzer/findings/advice.h"\n',
+        "#include <stddef.h>\n",
+        '#include "wire/schema/schema.h"\n',
+    ]
     lines.append("const struct kafka_advice kafka_advice[] = {")
     for entry in entries:
         possible = ", ".join(map(_string, [*entry.possible_causes, None]))

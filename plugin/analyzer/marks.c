@@ -5,9 +5,11 @@
 
 #include <stdio.h>
 
+#include "analyzer/analyzer.h"
+#include "analyzer/findings/findings.h"
+#include "analyzer/findings/network/links.h"
 #include "containers/hash.h"
 #include "containers/list.h"
-#include "analyzer/findings/network/links.h"
 #include "host/process.h"
 #include "host/escape.h"
 #include "host/preferences.h"
@@ -18,11 +20,15 @@
 #include "host/work_counts.h"
 #include "view/capture.h"
 #include "view/item/expert.h"
+#include "wire/segment/pseudo_header.h"
 
 /* Bounds the tree: one response can be evidence for thousands of partitions. */
 #define MAX_PER_FRAME 100
 
-/* A live capture alternates between passes. Recomputing takes at most one part in this many of the time. */
+/*
+ * In a live capture, each new packet makes the findings stale. They are recomputed only after this many times the
+ * duration of the last computation, so that the GUI stays responsive.
+ */
 #define REFRESH_RATIO 10
 
 #define MENU_PATH "Tools \xe2\x86\x92 Kafka \xe2\x86\x92 Findings"
@@ -100,16 +106,47 @@ static bool start_if_wanted(packet_info *pinfo)
     return kafka_capture->findings != NULL;
 }
 
-bool kafka_findings_prepare(packet_info *pinfo, struct kafka_findings_packet *packet)
+bool kafka_analyzer_start_detectors(packet_info *pinfo)
 {
     if (!start_if_wanted(pinfo)) {
         return false;
     }
     kafka_work.examined++;
-    first_message_frame = first_message_frame != 0 ? first_message_frame : pinfo->num;
-    *packet =
-        (struct kafka_findings_packet){pinfo->pool, {pinfo->num, pinfo->abs_ts}, kafka_options(), kafka_max_items()};
+    if (first_message_frame == 0) {
+        first_message_frame = pinfo->num;
+    }
     return true;
+}
+
+static struct kafka_findings_packet describe_packet(const packet_info *pinfo)
+{
+    return (struct kafka_findings_packet){
+        .pool = pinfo->pool,
+        .at = {pinfo->num, pinfo->abs_ts},
+        .options = kafka_options(),
+        .max_items = kafka_max_items(),
+    };
+}
+
+void kafka_analyzer_examine_message(packet_info *pinfo, const struct kafka_decoded *message)
+{
+    const struct kafka_findings_packet packet = describe_packet(pinfo);
+
+    kafka_findings_track(kafka_capture->findings, &packet, message);
+}
+
+void kafka_analyzer_examine_chunk(packet_info *pinfo, const struct kafka_analyzed_chunk *chunk)
+{
+    const struct kafka_findings_packet packet = describe_packet(pinfo);
+    const struct kafka_chunk_problems problems = kafka_pseudo_header_problems(chunk->header);
+    struct kafka_record_set *set = wmem_array_index(chunk->sets, 0);
+    bool is_used = chunk->header->kind != KAFKA_CHUNK_UNUSED;
+
+    set->has_bad_offset = problems.has_bad_offset;
+    set->has_corrupt_index = problems.has_corrupt_index;
+    if (is_used || problems.has_corrupt_index) {
+        kafka_findings_track_log(kafka_capture->findings, &packet, chunk->sets, is_used && chunk->is_corrupt);
+    }
 }
 
 static void clear_marks(void)
@@ -260,7 +297,7 @@ static void show_findings(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, w
     }
 }
 
-void kafka_findings_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
+void kafka_analyzer_show_findings(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     if (!pinfo->fd->visited) {
         marks.is_stale = start_if_wanted(pinfo);

@@ -8,9 +8,12 @@
 #include <epan/stat_tap_ui.h>
 #include <epan/tap.h>
 
+#include "analyzer/analyzer.h"
+#include "analyzer/redact/message.h"
+#include "history/inference.h"
 #include "host/preferences.h"
 #include "host/process.h"
-#include "analyzer/redact/message.h"
+#include "stream/call.h"
 #include "stream/foreign.h"
 #include "view/capture.h"
 #include "view/secrets.h"
@@ -39,12 +42,12 @@ static void write_item(const struct item *item, const void *data, size_t size)
 
     if (fwrite(header, sizeof header, 1, stdout) != 1 || fwrite(data, 1, size, stdout) != size ||
         fwrite(hosts->str, 1, hosts->len, stdout) != hosts->len) {
-        exit(EXIT_FAILURE); /* the reader is gone */
+        exit(EXIT_FAILURE); /* kafka-pcap has exited */
     }
     g_string_truncate(hosts, 0);
 }
 
-void kafka_redaction_write(const struct kafka_call *call, size_t offset, tvbuff_t *tvb, const struct kafka_pdu *pdu,
+void kafka_analyzer_redact(const struct kafka_call *call, size_t offset, tvbuff_t *tvb, const struct kafka_pdu *pdu,
                            const struct kafka_assumption *assumption)
 {
     if (!is_active || !call->first_pass || !call->has_sequence) {
@@ -69,7 +72,7 @@ void kafka_redaction_write(const struct kafka_call *call, size_t offset, tvbuff_
     write_item(&item, out, captured);
 }
 
-void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, bool has_valid_length)
+void kafka_analyzer_redact_start(const struct kafka_call *call, size_t offset, bool has_valid_length)
 {
     if (!is_active || !call->first_pass || call->captured < offset + KAFKA_LENGTH_SIZE) {
         return;
@@ -91,7 +94,7 @@ void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, b
     }
     tvbuff_t *tvb = tvb_new_child_real_data(call->tvb, call->data + offset, (unsigned)(bytes.captured - offset),
                                             (int)(bytes.limit - offset));
-    kafka_redaction_write(call, offset, tvb, &pdu, NULL);
+    kafka_analyzer_redact(call, offset, tvb, &pdu, NULL);
 }
 
 static void on_draw(void *data _U_)

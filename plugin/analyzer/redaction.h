@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * -z kafka,redaction: writes the redacted messages to standard output, where kafka-pcap redact reads them. The format
- * is private to the two. It is a series of items, each with these big-endian 32-bit numbers and then the data:
+ * is internal to the two. It is a series of items, each with these big-endian 32-bit numbers and then the data:
  *
  *   - the frame that completed the message;
  *   - the sequence number of its first byte, and its size according to its length;
@@ -9,26 +9,13 @@
  *   - the number of bytes kept, and the size of the data, which is less than the message's if that is truncated;
  *   - the size of the list that follows the data: the hosts that the message advertises, each followed by a NUL.
  *
- * After a gap, a message may really be part of a record. The reader must decide that, because it can look ahead.
+ * After a gap, a message may really be part of a record. kafka-pcap must decide that, because it can look ahead.
  * The start of an incomplete message may come before the whole. The last item has frame 0, and counters as JSON.
  */
 #ifndef KAFKA_ANALYZER_REDACTION_H
 #define KAFKA_ANALYZER_REDACTION_H
 
-#include "history/inference.h"
-#include "stream/call.h"
-
 /* Call once, when the protocol is registered. */
 void kafka_redaction_register(void);
-
-/*
- * Writes the redaction of `tvb`, which starts with the length prefix at `offset` in the call. Its reported length is
- * the size of the message. `assumption` may be NULL. Does nothing without the -z option, or after the first pass.
- */
-void kafka_redaction_write(const struct kafka_call *call, size_t offset, tvbuff_t *tvb, const struct kafka_pdu *pdu,
-                           const struct kafka_assumption *assumption);
-
-/* Like kafka_redaction_write(), for the start of a message whose rest may never arrive, or for an invalid length. */
-void kafka_redaction_write_start(const struct kafka_call *call, size_t offset, bool has_valid_length);
 
 #endif

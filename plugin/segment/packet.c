@@ -6,13 +6,11 @@
 #include <epan/column-info.h>
 #include <epan/exceptions.h>
 
-#include "analyzer/report/message.h"
-#include "analyzer/report/scan.h"
+#include "analyzer/analyzer.h"
 #include "segment/index_items.h"
 #include "segment/summary.h"
 #include "payload/store/registry.h"
 #include "history/coverage.h"
-#include "analyzer/marks.h"
 #include "view/capture.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
@@ -223,37 +221,6 @@ static void show_chunk(struct chunk_view *chunk, packet_info *pinfo, proto_tree 
     }
 }
 
-static void tap_chunk(const struct chunk_view *chunk, packet_info *pinfo)
-{
-    struct kafka_partition_ref *topic_partition =
-        wmem_memdup(pinfo->pool, &chunk->topic_partition, sizeof *topic_partition);
-    const struct kafka_tapped message = {
-        .decoded = kafka_decoded_new(pinfo->pool, kafka_capture, &(struct kafka_frame_time){pinfo->num, pinfo->abs_ts}),
-        .history = kafka_capture,
-        .pdu = &no_pdu,
-        .bytes = chunk->cursor,
-        .stored = topic_partition,
-        .sets = chunk->sets,
-        .position = chunk->header.position,
-        .is_corrupt = chunk->is_corrupt,
-        .problems = kafka_pseudo_header_problems(&chunk->header)};
-
-    kafka_tap_message(pinfo, &message);
-}
-
-static void track_findings(const struct chunk_view *chunk, const struct kafka_findings_packet *packet)
-{
-    const struct kafka_chunk_problems problems = kafka_pseudo_header_problems(&chunk->header);
-    struct kafka_record_set *set = wmem_array_index(chunk->sets, 0);
-    bool is_used = chunk->header.kind != KAFKA_CHUNK_UNUSED;
-
-    set->has_bad_offset = problems.has_bad_offset;
-    set->has_corrupt_index = problems.has_corrupt_index;
-    if (is_used || problems.has_corrupt_index) {
-        kafka_findings_track_log(kafka_capture->findings, packet, chunk->sets, is_used && chunk->is_corrupt);
-    }
-}
-
 /* A reference to an aborted transaction precedes the chunk's other index entries. */
 static bool is_indexed_as_aborted(const struct kafka_pseudo_header *header)
 {
@@ -287,7 +254,7 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
             (struct kafka_topic_ref){(const uint8_t *)chunk.header.topic, chunk.header.topic_length, false};
     }
     if (!pinfo->fd->visited) {
-        kafka_scan_share_reads(pinfo, kafka_capture);
+        kafka_analyzer_share_reads(pinfo);
     }
     if (!pinfo->fd->visited && chunk.header.kind == KAFKA_CHUNK_ENTRY) {
         size_t budget = KAFKA_FIND_MAX_BYTES;
@@ -302,9 +269,15 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
     }
     chunk.sets = kafka_record_sets_of_log(pinfo->pool, kafka_capture, &chunk.topic_partition, &chunk.cursor, pinfo->num,
                                           is_indexed_as_aborted(&chunk.header));
-    struct kafka_findings_packet packet;
-    if (!pinfo->fd->visited && kafka_findings_prepare(pinfo, &packet)) {
-        track_findings(&chunk, &packet);
+    const struct kafka_analyzed_chunk analyzed = {
+        .header = &chunk.header,
+        .partition = &chunk.topic_partition,
+        .bytes = &chunk.cursor,
+        .sets = chunk.sets,
+        .is_corrupt = chunk.is_corrupt,
+    };
+    if (!pinfo->fd->visited && kafka_analyzer_start_detectors(pinfo)) {
+        kafka_analyzer_examine_chunk(pinfo, &analyzed);
     }
     set_columns(&chunk, pinfo, col_get_writable(pinfo->cinfo, COL_INFO) || (kafka_tree_is_visible(tree)));
     const proto_item *previous = kafka_tree_last_item(tree);
@@ -320,9 +293,9 @@ static int dissect_chunk(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, vo
         kafka_restore_unprinted(tree, is_changed);
     }
     ENDTRY;
-    kafka_findings_show(tvb, pinfo, tree);
-    if (chunk.header.kind != KAFKA_CHUNK_UNUSED && kafka_tap_is_wanted()) {
-        tap_chunk(&chunk, pinfo);
+    kafka_analyzer_show_findings(tvb, pinfo, tree);
+    if (chunk.header.kind != KAFKA_CHUNK_UNUSED && kafka_analyzer_is_listening()) {
+        kafka_analyzer_tap_chunk(pinfo, &analyzed);
     }
     return (int)captured;
 }

@@ -14,7 +14,7 @@
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
 #include "host/tls_order.h"
-#include "analyzer/report/message.h"
+#include "analyzer/analyzer.h"
 #include "stream/exported_pdus.h"
 #include "stream/foreign.h"
 #include "stream/framing.h"
@@ -22,7 +22,6 @@
 #include "stream/plaintext.h"
 #include "stream/proxy.h"
 #include "stream/roles.h"
-#include "analyzer/marks.h"
 #include "view/capture.h"
 #include "view/packet.h"
 #include "view/pdu/pdu.h"
@@ -79,7 +78,7 @@ static struct kafka_call new_call(tvbuff_t *tvb, packet_info *pinfo, proto_tree 
         .can_reassemble = pinfo->can_desegment > 0,
         .flow = kafka_tcp_hook_flow(pinfo),
         .first_pass = !pinfo->fd->visited,
-        .is_wanted = kafka_pdu_is_wanted(pinfo, tree) || kafka_tap_is_wanted(),
+        .is_wanted = kafka_pdu_is_wanted(pinfo, tree) || kafka_analyzer_is_listening(),
     };
 }
 
@@ -204,9 +203,9 @@ void kafka_annotate_segment(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
     if (start != NULL && !pinfo->flags.in_error_pkt && !is_shown_whole(pinfo, start) &&
         kafka_should_annotate(pinfo, start)) {
         kafka_request_start_show(tvb, pinfo, tree, start);
-        kafka_tap_request_start(pinfo, start);
+        kafka_analyzer_tap_request_start(pinfo, start);
     }
-    kafka_findings_show(tvb, pinfo, tree);
+    kafka_analyzer_show_findings(tvb, pinfo, tree);
 }
 
 int kafka_dissect_stream(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data _U_)
@@ -247,6 +246,6 @@ int kafka_dissect_exported(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
         return call_data_dissector(message.tvb, pinfo, tree);
     }
     (void)dissect_in_order(&call);
-    kafka_findings_show(tvb, pinfo, tree);
+    kafka_analyzer_show_findings(tvb, pinfo, tree);
     return (int)tvb_captured_length(tvb);
 }

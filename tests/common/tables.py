@@ -9,7 +9,9 @@ from pathlib import Path
 
 from tests.common.tshark import REPO, Result, Tshark
 
-TABLES = re.findall(r"kafka_(\w+)_table;", (REPO / "plugin/analyzer/report/tables/tables.h").read_text(encoding="utf-8"))
+TABLES = re.findall(
+    r"kafka_(\w+)_table;", (REPO / "plugin/analyzer/report/tables/tables.h").read_text(encoding="utf-8")
+)
 
 
 def z_option(spec: str, output_format: str = "json") -> list[str]:

@@ -13,6 +13,9 @@ directories are compared.
 
 By default, large sample captures are skipped, only the packet list is compared in both single-pass and two-pass mode,
 and all tables run together. --all lifts the first two restrictions and also runs each table alone.
+
+With --without-analyzer, the second build must be one of the dissector alone (-DKAFKA_ANALYZER=OFF). Only the fields of
+findings may be missing from it, and no tables are compared.
 """
 
 import argparse
@@ -136,7 +139,8 @@ def format_line(sign: str, line: bytes | None) -> str:
 
 
 class Comparison:
-    def __init__(self, before: Path, after: Path) -> None:
+    def __init__(self, before: Path, after: Path, without_analyzer: bool = False) -> None:
+        self.without_analyzer = without_analyzer
         self.sides = [Tshark(extra_env=(("WIRESHARK_PLUGIN_DIR", str(path.resolve())),)) for path in (before, after)]
         self.kinds: dict[tuple[str, bytes], DifferenceKind] = {}
 
@@ -157,6 +161,8 @@ class Comparison:
                 [line for line in side.run(["-G", glossary]).stdout.splitlines() if b"kafka" in line]
                 for side in self.sides
             )
+            if self.without_analyzer:
+                before = [line for line in before if b"\tkafka.finding" not in line]
             for old in sorted(set(before) - set(after)):
                 self.add_difference(f"-G {glossary}", old, "", "", (old, None))
             for new in sorted(set(after) - set(before)):
@@ -171,6 +177,8 @@ class Comparison:
     def compare_packets(self, merged: MergedCapture, fmt: Format, passes: int) -> None:
         mode = f"{fmt.name}, {'one pass' if passes == 1 else 'two passes'}"
         args = ["-n", "-r", merged.path, *merged.options, *fmt.options, *(["-2"] if passes == 2 else [])]
+        if self.without_analyzer:
+            args += ["-o", "kafka.detect_findings:off"]
         running = [
             subprocess.Popen(side.command(args), stdout=subprocess.PIPE, stderr=subprocess.PIPE) for side in self.sides
         ]
@@ -218,7 +226,9 @@ def parse_arguments() -> argparse.Namespace:
         help="plugin directory of the new build",
     )
     parser.add_argument("--all", action="store_true", help="compare all captures and formats, with and without -2")
-    parser.add_argument("--tables", action="store_true", help="compare only the tables")
+    scope = parser.add_mutually_exclusive_group()
+    scope.add_argument("--tables", action="store_true", help="compare only the tables")
+    scope.add_argument("--without-analyzer", action="store_true", help="the new build has only the dissector")
     parser.add_argument("names", nargs="*", metavar="CAPTURE", help="name of a sample capture, file or directory")
     args = parser.parse_args()
     for directory in (args.before, args.after):
@@ -243,7 +253,7 @@ def main() -> int:
         ]
     # The fork server is next to the new plugin, unless the environment names another.
     os.environ.setdefault("KAFKA_FORK_SERVER", str(args.after.resolve().parent / "tests" / "fork_server.so"))
-    comparison = Comparison(args.before, args.after)
+    comparison = Comparison(args.before, args.after, args.without_analyzer)
     merged = merge_captures(scratch_dir() / "merged.pcap", found)
     if found and not args.tables:
         names = comparison.compare_registrations()
@@ -252,15 +262,16 @@ def main() -> int:
                 started = time.monotonic()
                 comparison.compare_packets(merged, fmt, passes)
                 print(f"{fmt.name}, passes: {passes} ({time.monotonic() - started:.0f} s)", file=sys.stderr)
-    for table in TABLES if found and args.all else ():
-        comparison.compare_tables(f"merged, {table} alone", merged.path, merged.options, [table])
-    for capture in found:
-        comparison.compare_tables(capture.name, capture.path, capture.options)
     count = len(found)
-    for path in args.paths:
-        for name, copy in find_captures(path):
-            comparison.compare_tables(name, copy, ())
-            count += 1
+    if not args.without_analyzer:
+        for table in TABLES if found and args.all else ():
+            comparison.compare_tables(f"merged, {table} alone", merged.path, merged.options, [table])
+        for capture in found:
+            comparison.compare_tables(capture.name, capture.path, capture.options)
+        for path in args.paths:
+            for name, copy in find_captures(path):
+                comparison.compare_tables(name, copy, ())
+                count += 1
     kinds = sorted(comparison.kinds.items(), key=lambda entry: entry[1].count, reverse=True)
     for (mode, _), kind in kinds[:MAX_KINDS]:
         extent = f"{kind.count} times in {len(kind.captures)} captures, first " if any(kind.captures) else ""

@@ -15,6 +15,8 @@ import pytest
 
 from kafka_pcap import memory
 from kafka_pcap.compare.subjects import pattern
+from tests.analyzer.findings.test_independent import outage_and_errors
+from tests.analyzer.measure.test_connections import connect, record
 from tests.common.cases import CASES, case
 from tests.common.messages import API_VERSIONS, PRODUCE, compact, compact_array, int16, int32, request, response
 from tests.common.records import Batch
@@ -22,8 +24,6 @@ from tests.common.tables import table
 from tests.common.traffic import Client, Topic, Traffic
 from tests.common.tshark import REPO
 from tests.kafka_pcap.command import Outcome, kafka_pcap
-from tests.analyzer.findings.test_independent import outage_and_errors
-from tests.analyzer.measure.test_connections import connect, record
 
 pytestmark = pytest.mark.usefixtures("installed")
 

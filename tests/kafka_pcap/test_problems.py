@@ -32,7 +32,9 @@ def reworded(tshark: Tshark) -> str:
     command = tshark.command([])
     (setting,) = (word for word in command if word.startswith("WIRESHARK_PLUGIN_DIR="))
     folder = shutil.copytree(setting.partition("=")[2], scratch_dir() / "plugins")
-    sources = re.sub(r'"\s+"', "", read_sources("plugin/analyzer/report", "*.c") + read_sources("plugin/analyzer/findings", "*.c"))
+    sources = re.sub(
+        r'"\s+"', "", read_sources("plugin/analyzer/report", "*.c") + read_sources("plugin/analyzer/findings", "*.c")
+    )
     phrases = {text.encode() for text in re.findall(r'"([^"\n]*(?:[a-z] [a-z]|use \{)[^"\n]*)"', sources)}
     for path in folder.rglob("kafka.so"):
         content = path.read_bytes()

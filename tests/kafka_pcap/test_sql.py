@@ -10,13 +10,13 @@ import pytest
 
 from kafka_pcap.cli import main
 from kafka_pcap.sql import QUERIES, WARNING_COLUMNS, summary
+from tests.analyzer.findings.test_shared_names import STARTS, connect, migration
 from tests.common.fetch import fetch_request, fetch_response, offset_commit
 from tests.common.messages import array, int32, request, string
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, sample_batch
 from tests.common.tshark import REPO, scratch_dir
 from tests.project.docs.example_capture import ORDERS, produce_request, produce_response
-from tests.analyzer.findings.test_shared_names import STARTS, connect, migration
 
 pytestmark = pytest.mark.usefixtures("worker_threads")
 

@@ -6,10 +6,15 @@
 #include <epan/proto_data.h>
 #include <epan/tap.h>
 
+#include "analyzer/analyzer.h"
 #include "history/records/log_transactions.h"
 #include "host/registration.h"
 #include "containers/list.h"
 #include "net/copies.h"
+#include "view/capture.h"
+
+/* For tapped data that is not a message. */
+static const struct kafka_pdu no_pdu = {.kind = KAFKA_PDU_SKIP};
 
 /* The "kafka" tap and the Export Objects tap. */
 static int taps[2];
@@ -28,7 +33,7 @@ void kafka_tap_register(void)
     kafka_tap_add(register_tap("kafka"));
 }
 
-bool kafka_tap_is_wanted(void)
+bool kafka_analyzer_is_listening(void)
 {
     bool is_wanted = false;
 
@@ -57,7 +62,8 @@ void kafka_tap_warn_about_aborts(struct kafka_warnings *warnings)
                .unit = "transactions", .option = "-2");
 }
 
-void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
+/* Queues a copy of `message`, or links it to the previous one of the packet. */
+static void queue_message(packet_info *pinfo, const struct kafka_tapped *message)
 {
     struct kafka_tapped *tapped = wmem_new(pinfo->pool, struct kafka_tapped);
 
@@ -78,21 +84,52 @@ void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message)
     }
 }
 
+void kafka_analyzer_tap_message(packet_info *pinfo, const struct kafka_decoded *message,
+                                const struct kafka_cursor *bytes, const struct kafka_assumption *assumption)
+{
+    const struct kafka_tapped tapped = {
+        .decoded = message,
+        .history = kafka_capture,
+        .connection = message->connection,
+        .pdu = message->pdu,
+        .assumption = assumption,
+        .bytes = *bytes,
+    };
+
+    queue_message(pinfo, &tapped);
+}
+
+void kafka_analyzer_tap_chunk(packet_info *pinfo, const struct kafka_analyzed_chunk *chunk)
+{
+    const struct kafka_frame_time now = {pinfo->num, pinfo->abs_ts};
+    const struct kafka_tapped tapped = {
+        .decoded = kafka_decoded_new(pinfo->pool, kafka_capture, &now),
+        .history = kafka_capture,
+        .pdu = &no_pdu,
+        .bytes = *chunk->bytes,
+        .stored = wmem_memdup(pinfo->pool, chunk->partition, sizeof *chunk->partition),
+        .sets = chunk->sets,
+        .position = chunk->header->position,
+        .is_corrupt = chunk->is_corrupt,
+        .problems = kafka_pseudo_header_problems(chunk->header),
+    };
+
+    queue_message(pinfo, &tapped);
+}
+
 static void tap_without_message(packet_info *pinfo, struct kafka_tapped tapped)
 {
-    static const struct kafka_pdu empty = {.kind = KAFKA_PDU_SKIP};
-
     tapped.pinfo = pinfo;
-    tapped.pdu = &empty;
+    tapped.pdu = &no_pdu;
     tap_queue_packet(taps[0], pinfo, wmem_memdup(pinfo->pool, &tapped, sizeof tapped));
 }
 
-void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure)
+void kafka_analyzer_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure)
 {
     tap_without_message(pinfo, (struct kafka_tapped){.tls_failure = failure});
 }
 
-void kafka_tap_request_start(packet_info *pinfo, const struct kafka_request_start *start)
+void kafka_analyzer_tap_request_start(packet_info *pinfo, const struct kafka_request_start *start)
 {
     if (!kafka_tcp_is_copy(start->connection->tcp)) {
         tap_without_message(pinfo, (struct kafka_tapped){.request_start = start});

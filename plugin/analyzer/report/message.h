@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The "kafka" tap, which passes each dissected message and its first-pass state to the tables. No table needs a
- * protocol tree.
+ * protocol tree. The dissector feeds it through analyzer.h.
  */
 #ifndef KAFKA_ANALYZER_REPORT_MESSAGE_H
 #define KAFKA_ANALYZER_REPORT_MESSAGE_H
@@ -20,9 +20,12 @@
 #include "net/tls_state.h"
 #include "analyzer/report/warnings.h"
 
-/* Data passed to tap listeners, valid for the current packet. */
+/*
+ * Data passed to tap listeners, valid for the current packet. Listeners are called once per packet and must follow
+ * `next`, because Wireshark's queue holds only 5,000 entries for all protocols and drops the rest.
+ */
 struct kafka_tapped {
-    packet_info *pinfo;                  /* set by kafka_tap_message() */
+    packet_info *pinfo;                  /* set when it is queued */
     const struct kafka_decoded *decoded; /* without a body in a log file */
     struct kafka_history *history;
     struct kafka_connection *connection; /* NULL in a log file */
@@ -36,7 +39,7 @@ struct kafka_tapped {
     wmem_array_t *sets;                              /* the chunk as a struct kafka_record_set; use kafka_scan_sets() */
     const struct kafka_tls_failure *tls_failure;     /* if not NULL, only pinfo and an empty pdu are set too */
     const struct kafka_request_start *request_start; /* if not NULL, only pinfo and an empty pdu are set too */
-    /* Set by kafka_tap_message(). */
+    /* Set when it is queued. */
     uint64_t packet;    /* identifies the packet; unlike frame numbers, it does not restart with tshark -M */
     bool is_later_pass; /* pinfo->fd->visited is always set by the time taps run */
     const struct kafka_tapped *next; /* the packet's next message, or NULL */
@@ -48,26 +51,11 @@ void kafka_tap_register(void);
 /* Also sends messages to a tap that Wireshark has registered for the plugin. */
 void kafka_tap_add(int tap);
 
-/* Returns whether any tap has a listener. */
-bool kafka_tap_is_wanted(void);
-
-/*
- * Queues a copy of `message`. Listeners are called once per packet and must follow `next`, because Wireshark's queue
- * holds only 5,000 entries for all protocols and drops the rest.
- */
-void kafka_tap_message(packet_info *pinfo, const struct kafka_tapped *message);
-
 /*
  * Warns about transactions in a log file whose abort marker came after their records had been tapped as stored. The
  * count ignores filters. Call after the last packet if the output depends on statuses.
  */
 void kafka_tap_warn_about_aborts(struct kafka_warnings *warnings);
-
-/* Queues a failed TLS handshake, so that the tables receive it in frame order and subject to their filters. */
-void kafka_tap_tls_failure(packet_info *pinfo, const struct kafka_tls_failure *failure);
-
-/* Queues the first segment of a request, which may never be completed. */
-void kafka_tap_request_start(packet_info *pinfo, const struct kafka_request_start *start);
 
 /* Gets the API and version of a request or response, including an assumed one. Returns false if they are unknown. */
 bool kafka_tapped_api(const struct kafka_tapped *message, int16_t *api_key, int16_t *version);

@@ -4,32 +4,26 @@
 #include "analyzer/report/names.h"
 
 #include "wire/schema/errors.h"
-
-static struct kafka_history *const *current_history;
-
-void kafka_table_set_history(struct kafka_history *const *history)
-{
-    current_history = history;
-}
+#include "view/capture.h"
 
 const struct kafka_history *kafka_table_history(void)
 {
-    return *current_history;
+    return kafka_capture;
 }
 
 const struct kafka_topic *kafka_table_topic(const struct kafka_topic *topic)
 {
-    return kafka_topic_normalize((*current_history)->model->topics, topic);
+    return kafka_topic_normalize(kafka_capture->model->topics, topic);
 }
 
 const struct kafka_topic *kafka_table_topic_of(const struct kafka_topic_ref *ref)
 {
-    return kafka_table_topic(kafka_topic_intern((*current_history)->model->topics, ref));
+    return kafka_table_topic(kafka_topic_intern(kafka_capture->model->topics, ref));
 }
 
 struct kafka_broker kafka_table_broker(const struct kafka_broker_peer *peer)
 {
-    return kafka_broker_of((*current_history)->model, peer);
+    return kafka_broker_of(kafka_capture->model, peer);
 }
 
 const char *kafka_name_text(const struct kafka_tapped *message, const uint8_t *bytes, size_t length)
@@ -50,7 +44,7 @@ const char *kafka_exchange_name(const struct kafka_exchange *exchange, enum kafk
         return NULL;
     }
     return kind == KAFKA_IDENTITY_CLIENT_ID ? identity->client->id
-                                            : kafka_model_intern((*current_history)->model, identity->names[kind]);
+                                            : kafka_model_intern(kafka_capture->model, identity->names[kind]);
 }
 
 struct topic_walk {

@@ -22,9 +22,6 @@
     "A broker forwarded the client's request to the controller in an Envelope", .text = KAFKA_SHOW_IF_NOTABLE}
 /* clang-format on */
 
-/* Call once at registration. `history` points to the variable that holds the current capture state. */
-void kafka_table_set_history(struct kafka_history *const *history);
-
 /* Returns the state of the open capture, even if no message was tapped. NULL before the first one is opened. */
 const struct kafka_history *kafka_table_history(void);
 

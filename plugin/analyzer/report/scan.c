@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "analyzer/report/scan.h"
 
+#include "analyzer/analyzer.h"
 #include "containers/scope.h"
 #include "history/fetch/internal_topics.h"
 #include "host/preferences.h"
 #include "host/tree.h"
+#include "view/capture.h"
 
 static struct kafka_read_cache cache;
 static const wmem_allocator_t *cached_packet; /* identified by its pool; NULL if there is none */
@@ -31,16 +33,16 @@ static void begin_packet(const packet_info *pinfo, unsigned readers)
     wmem_register_callback(pinfo->pool, on_packet_freed, NULL);
 }
 
-void kafka_scan_share_reads(packet_info *pinfo, struct kafka_history *history)
+void kafka_analyzer_share_reads(packet_info *pinfo)
 {
     if (cached_packet == pinfo->pool) {
         return;
     }
     unsigned readers = table_count > 0 && !kafka_is_preparatory_pass(pinfo) ? table_count : 0;
-    if (history->findings != NULL || kafka_wants_findings()) {
+    if (kafka_capture->findings != NULL || kafka_wants_findings()) {
         readers++;
     }
-    history->read_cache = readers > 0 ? &cache : NULL;
+    kafka_capture->read_cache = readers > 0 ? &cache : NULL;
     if (readers > 0) {
         begin_packet(pinfo, readers);
     }

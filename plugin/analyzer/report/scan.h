@@ -25,11 +25,8 @@ struct kafka_scan {
     struct kafka_omission bad_indexes;                 /* chunks of a log file */
 };
 
-/* Counts a table that reads records when it starts or stops. Batches are cached only if they have several parsers. */
+/* Counts a table that reads records when it starts or stops. Batches are cached only if several parsers read them. */
 void kafka_scan_count_table(bool is_running);
-
-/* Sets history->read_cache, which trackers and detectors share with the tables. Call before tracking a message. */
-void kafka_scan_share_reads(packet_info *pinfo, struct kafka_history *history);
 
 /* Call for every message. The messages of a frame share its limits. */
 void kafka_scan_begin(struct kafka_scan *scan, const struct kafka_tapped *message);

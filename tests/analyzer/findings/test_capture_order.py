@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.findings.cuts import Cuts
 from tests.common.cases import CASES, case
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.marks import PASSES, sweeps
@@ -15,7 +16,6 @@ from tests.common.pcap_writer import ACK, CLIENT, FIN, SERVER, Connection
 from tests.common.tables import measured, table, table_with_warnings
 from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark, scratch_dir
-from tests.analyzer.findings.cuts import Cuts
 
 ROWS = csv.DictReader((CASES / "recorded.tsv").read_text(encoding="utf-8").splitlines(), delimiter="\t")
 RECORDED = list(dict.fromkeys(row["capture"] for row in ROWS))

@@ -6,11 +6,11 @@ import ssl
 from collections.abc import Sequence
 from pathlib import Path
 
+from tests.analyzer.findings.sides import absent, expect, found
 from tests.common import messages, sasl
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN
 from tests.common.tables import table
 from tests.common.traffic import Client, Topic, Traffic
-from tests.analyzer.findings.sides import absent, expect, found
 
 NOT_LEADER, TIMED_OUT, GROUP_DENIED, STORAGE_ERROR, AUTHENTICATION_FAILED, FENCED_EPOCH = 6, 7, 30, 56, 58, 74
 HOST_NAMES = {1: "one.example", 2: "two.example"}

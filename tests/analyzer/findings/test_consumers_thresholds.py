@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Both sides of the thresholds and exemptions of the findings about consumers. Times are in milliseconds."""
 
+from tests.analyzer.findings.sides import absent, expect, found
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST
 from tests.common.records import CONTROL, TRANSACTIONAL, Batch, marker
 from tests.common.traffic import Client, Traffic
-from tests.analyzer.findings.sides import absent, expect, found
 
 UNKNOWN_MEMBER = 25
 

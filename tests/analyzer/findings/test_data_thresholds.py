@@ -3,11 +3,11 @@
 
 from dataclasses import replace
 
+from tests.analyzer.findings.sides import absent, expect, found
 from tests.common.messages import PRODUCE, compact, int32
 from tests.common.pcap_writer import ACK, CLIENT, FIN, SERVER
 from tests.common.records import TRANSACTIONAL, Batch, Record
 from tests.common.traffic import HEARTBEAT, Client, Topic, Traffic
-from tests.analyzer.findings.sides import absent, expect, found
 
 OUT_OF_RANGE, TIMED_OUT, NOT_ENOUGH_REPLICAS, AFTER_APPEND = 1, 7, 19, 20
 FRAMED = [b"\0\0\0\0\7\2%d" % i for i in range(5)]

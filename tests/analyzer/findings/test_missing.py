@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.common.cases import CASES, case
-from tests.common.tables import table
 from tests.analyzer.findings.cuts import Cuts
 from tests.analyzer.findings.slices import slices
+from tests.common.cases import CASES, case
+from tests.common.tables import table
 
 HEALTHY = [
     *sorted(f"{path.parent.name}/{path.name.split('.')[0]}" for path in CASES.glob("*/healthy-*.pcap*")),

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.findings.sides import absent, expect, found
 from tests.common import messages, sasl
 from tests.common.messages import PRODUCE, compact, int16, int32, int64
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN, Connection
@@ -12,7 +13,6 @@ from tests.common.records import Batch, Record
 from tests.common.tables import table
 from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
-from tests.analyzer.findings.sides import absent, expect, found
 
 INIT_PRODUCER_ID, NOT_LEADER = 22, 6
 TLS_ALERT = bytes.fromhex("1703030013") + bytes(19)

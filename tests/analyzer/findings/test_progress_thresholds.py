@@ -4,11 +4,11 @@
 import subprocess
 from pathlib import Path
 
+from tests.analyzer.findings.sides import absent, expect, found
 from tests.common.cases import case
 from tests.common.messages import FETCH, compact, compact_array, int8, int16, int32, int64
 from tests.common.tables import table
 from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, Client, Topic, Traffic, join, structs
-from tests.analyzer.findings.sides import absent, expect, found
 
 SHARE_FETCH = 78
 NOT_COORDINATOR, UNKNOWN_MEMBER, REBALANCE, INVALID_RECORD_STATE = 16, 25, 27, 121

@@ -17,10 +17,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.findings.slices import slices
 from tests.common.cases import CASES, case
 from tests.common.tables import measured, run_table, table, text_of
 from tests.common.tshark import Tshark
-from tests.analyzer.findings.slices import slices
 
 ROWS = list(csv.DictReader((CASES / "recorded.tsv").read_text(encoding="utf-8").splitlines(), delimiter="\t"))
 LISTED = {row["capture"]: row["listed"] for row in ROWS}

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.findings.sides import absent, expect, found
 from tests.common.messages import FETCH, METADATA, compact, compact_array, int8, int16, int32, int64
 from tests.common.pcap_writer import ACK, CLIENT, RST, SERVER, Connection
 from tests.common.records import CONTROL, TIME, TRANSACTIONAL, Batch, Record, marker
 from tests.common.tables import run_table, table
 from tests.common.traffic import CONSUMER_GROUP_HEARTBEAT, OFFSET_COMMIT, Client, Topic, Traffic, structs
-from tests.analyzer.findings.sides import absent, expect, found
 
 FIND_COORDINATOR, CREATE_TOPICS, INIT_PRODUCER_ID, END_TXN, ALTER_CONFIGS = 10, 19, 22, 26, 33
 UNKNOWN_TOPIC, NO_LEADER, NOT_LEADER, TOO_LARGE, NO_COORDINATOR, INVALID_CONFIG = 3, 5, 6, 10, 15, 40

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Both sides of the thresholds and exemptions of the findings about waste. Times are in milliseconds."""
 
+from tests.analyzer.findings.sides import absent, expect, found
 from tests.common.messages import compact, int16, int32, int64
 from tests.common.pcap_writer import ACK, CLIENT, FIN
 from tests.common.records import Batch, Record
 from tests.common.traffic import Client, Traffic, structs
-from tests.analyzer.findings.sides import absent, expect, found
 
 NOT_LEADER = 6
 ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT = 25, 26, 28

@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.findings.test_network_thresholds import tls_record
+from tests.analyzer.measure.test_values import sections
 from tests.common.cases import case
 from tests.common.pcap_writer import CLIENT, SYN
 from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
-from tests.analyzer.findings.test_network_thresholds import tls_record
-from tests.analyzer.measure.test_values import sections
 
 NAMES = {node: f"kafka-{node}.example" for node in (1, 2, 3)}
 

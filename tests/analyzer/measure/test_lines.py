@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.findings.sides import absent, expect, found
+from tests.analyzer.measure.test_rows import NOT_LEADER, aged
 from tests.common import tables
 from tests.common.cases import case
 from tests.common.manifest import capture
@@ -14,8 +16,6 @@ from tests.common.messages import FETCH, compact, int16, int32, int64
 from tests.common.tables import run_table, table
 from tests.common.traffic import Client, Topic, Traffic, structs
 from tests.common.tshark import Tshark
-from tests.analyzer.findings.sides import absent, expect, found
-from tests.analyzer.measure.test_rows import NOT_LEADER, aged
 
 LABELS = ["connections", "requests", "writes", "reads", "groups", "path"]
 MERGED = ["connections", "requests", "writes", "reads", "path"]  # if both reads and groups are unknown

@@ -11,9 +11,9 @@ from collections.abc import Iterable
 
 import pytest
 
-from tests.common.tshark import Tshark
 from tests.analyzer.report.applications.logs import ERRORS, Record, capture_path, logged_records
 from tests.analyzer.report.applications.scenarios import RECORDINGS
+from tests.common.tshark import Tshark
 
 PLUGIN = Tshark()
 STATUS_COLUMNS = ("aborted", "before_fetch_offset", "not_acquired", "duplicate", "failed", "unacknowledged")

@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.report.oracle import expected as oracle
 from tests.common.manifest import capture
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture
 from tests.common.tables import to_hex, z_option
 from tests.common.tshark import Tshark, scratch_dir
-from tests.analyzer.report.oracle import expected as oracle
 
 PLUGIN = Tshark()
 # Identifies the table of a row by a column that none of the tables after it has.

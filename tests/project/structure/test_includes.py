@@ -10,18 +10,20 @@ import pytest
 from tests.common.tshark import REPO
 
 PLUGIN = REPO / "plugin"
+INTERFACE = "analyzer/analyzer.h"
 LAYERS = [
     ("compat.h",),
     ("wire", "containers"),
     ("net",),
     ("model",),
     ("history",),
-    ("measure", "payload", "redact"),
-    ("findings",),
-    ("host",),
-    ("view", "report"),
-    ("segment", "stream"),
-    ("plugin.c", "wiretap.c"),
+    ("payload",),
+    ("analyzer/measure", "analyzer/redact"),
+    ("analyzer/findings",),
+    ("host", INTERFACE),
+    ("view",),
+    ("segment", "stream", "analyzer/report"),
+    ("plugin.c", "wiretap.c", "analyzer"),
 ]
 LAYER_LEVELS = {name: level for level, names in enumerate(LAYERS) for name in names}
 MAX_MODULES = 20
@@ -29,7 +31,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+(["<])([^">]+)[">]', re.MULTILINE)
 
 # The layers below host/ must be testable without epan or wiretap; wire/ may use GLib, but nothing of Wireshark.
 FORBIDDEN = {
-    name: re.compile(r"<(epan|wiretap)|compat\.h") for names in LAYERS[1 : LAYERS.index(("host",))] for name in names
+    name: re.compile(r"<(epan|wiretap)|compat\.h") for names in LAYERS[1 : LAYER_LEVELS["host"]] for name in names
 }
 FORBIDDEN["wire"] = re.compile(r"<(epan|wsutil|wiretap|wireshark|gmodule)|compat\.h")
 
@@ -45,7 +47,10 @@ LOCAL_INCLUDES = [(file, included) for file, included, is_local in includes() if
 
 
 def layer(file: str) -> str:
-    return file.split("/", 1)[0]
+    """Returns the top-level directory or file. The analyzer's subdirectories and its interface are layers too."""
+    parts = file.split("/")
+    is_analyzer_layer = parts[0] == "analyzer" and (len(parts) > 2 or file == INTERFACE)
+    return "/".join(parts[:2]) if is_analyzer_layer else parts[0]
 
 
 def module(file: str) -> str:
@@ -74,6 +79,20 @@ def test_includes_point_to_lower_layers() -> None:
         if layer(included) != layer(file) and LAYER_LEVELS.get(layer(included), 0) >= LAYER_LEVELS[layer(file)]
     ]
     fail_on(violations, "a layer may include only its own headers and those of strictly lower layers")
+
+
+def test_dissector_reaches_analyzer_through_one_header() -> None:
+    uses = [
+        (file, included)
+        for file, included in LOCAL_INCLUDES
+        if included.startswith("analyzer/") and not file.startswith("analyzer/")
+    ]
+    assert uses
+    fail_on([f"{file} includes {included}" for file, included in uses if included != INTERFACE], f"use {INTERFACE}")
+
+
+def test_analyzer_interface_includes_nothing_else_of_it() -> None:
+    assert [included for file, included in LOCAL_INCLUDES if file == INTERFACE] == ["compat.h"]
 
 
 def test_lower_layers_do_not_depend_on_wireshark() -> None:

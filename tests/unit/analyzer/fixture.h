@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Fixture for detector tests: it publishes events to one detector, or calls its hooks. Use it with CAPTURE_TEST. */
-#ifndef KAFKA_TESTS_UNIT_FINDINGS_FIXTURE_H
-#define KAFKA_TESTS_UNIT_FINDINGS_FIXTURE_H
+#ifndef KAFKA_TESTS_UNIT_ANALYZER_FIXTURE_H
+#define KAFKA_TESTS_UNIT_ANALYZER_FIXTURE_H
 
 #include "history/fixture.h"
 

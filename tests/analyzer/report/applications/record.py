@@ -11,12 +11,12 @@ import gzip
 import json
 from contextlib import closing
 
-from tests.common.broker import CLIENT, INTERNAL, Broker, capture, cluster, isolate
 from tests.analyzer.report.applications.clients import Java, Librdkafka
 from tests.analyzer.report.applications.logs import capture_path, log_path
 from tests.analyzer.report.applications.proxy import Proxy
 from tests.analyzer.report.applications.scenarios import RECORDINGS
 from tests.analyzer.report.applications.stage import PROXIED, Stage
+from tests.common.broker import CLIENT, INTERNAL, Broker, capture, cluster, isolate
 
 
 def main() -> None:

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the applications do. Each scenario yields one capture and one log per client library."""
 
-from tests.common.broker import wait_until
 from tests.analyzer.report.applications.stage import PROXIED, Stage, settle
+from tests.common.broker import wait_until
 
 
 def aborts(stage: Stage) -> None:

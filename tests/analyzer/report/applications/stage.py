@@ -12,9 +12,9 @@ import time
 from dataclasses import dataclass
 from typing import Any
 
-from tests.common.broker import CLIENT, INTERNAL, Broker, Listener
 from tests.analyzer.report.applications.clients import Java, Librdkafka
 from tests.analyzer.report.applications.proxy import Proxy
+from tests.common.broker import CLIENT, INTERNAL, Broker, Listener
 
 PROXIED = Listener("PROXIED", 9094, advertised_port=19094)
 

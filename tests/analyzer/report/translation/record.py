@@ -18,10 +18,10 @@ from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.analyzer.report.applications.clients import Librdkafka
 from tests.common.broker import CACHE, INTERNAL, Broker, cluster, isolate
 from tests.common.namespace import Namespace
 from tests.common.tshark import REPO
-from tests.analyzer.report.applications.clients import Librdkafka
 
 PRELOAD, KEYS = CACHE / "translation-preload.so", CACHE / "translation.keys"
 BATCH_SIZE = 3

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.report.translation.results import CAPTURES, NOTE, record_counts, results
 from tests.common.cases import CASES, case
 from tests.common.marks import PASSES
 from tests.common.messages import produce_request, produce_response
@@ -15,7 +16,6 @@ from tests.common.tables import pick, run_table, table, table_with_warnings
 from tests.common.traffic import Client, Traffic
 from tests.common.translation import add_broker_leg, read_packets
 from tests.common.tshark import Tshark
-from tests.analyzer.report.translation.results import CAPTURES, NOTE, record_counts, results
 
 KEYS = ("-o", f"tls.keylog_file:{CAPTURES / 'dnat-tls.keys'}")
 # The records that each producer delivered, according to its own count.

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
+from tests.analyzer.report.translation.results import CAPTURES
 from tests.common.cases import case
 from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import SYN, Capture
 from tests.common.tables import pick, table, table_with_warnings
 from tests.common.translation import read_packets
 from tests.common.tshark import Tshark
-from tests.analyzer.report.translation.results import CAPTURES
 
 ICMP, QUOTE = 14 + 20, 14 + 20 + 8
 

@@ -8,13 +8,13 @@ from struct import pack
 
 import pytest
 
+from tests.analyzer.report.translation.results import CAPTURES, Results, results
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.messages import produce_request, produce_response
 from tests.common.pcap_writer import CLIENT, SERVER, Connection
 from tests.common.tables import table_with_warnings
 from tests.common.traffic import Client, Traffic
 from tests.common.tshark import Tshark
-from tests.analyzer.report.translation.results import CAPTURES, Results, results
 from tests.stream.transport.packets import ip4
 
 
