@@ -103,7 +103,9 @@ static void track_metadata(struct client *client, const struct kafka_decoded *me
 
     if (!client->is_working) {
         KAFKA_FOR_EACH_ITEM (item, message) {
-            leader_count += item->leader >= 0 && kafka_lru_add(leaders, &(struct kafka_key){.number = item->leader});
+            if (item->leader >= 0 && kafka_lru_add(leaders, &(struct kafka_key){.number = item->leader})) {
+                leader_count++;
+            }
         }
     }
     for (uint32_t i = 0; i < kafka_advertised_count(message); i++) {
@@ -171,6 +173,51 @@ static bool is_forwarded(const struct client *client, const struct host *host, s
            (!client->names_topics && host->has_several_servers);
 }
 
+/* Returns whether the client showed that it has work, which it cannot have done before the capture. */
+static bool has_pending_work(const struct client *client)
+{
+    return client->has_work && !client->is_midstream;
+}
+
+/* Returns whether a client on another host keeps looking up topics whose leader has a loopback address. */
+static bool is_stranded(const struct client *client)
+{
+    return client->leader.is_remote_loopback && client->names_topics && client->lookup_count >= MIN_LOOKUPS;
+}
+
+/* Returns whether a client should have been seen to work in the `wait` nanoseconds since it learned of a leader. */
+static bool is_work_overdue(const struct client *client, const struct host *host, int64_t wait)
+{
+    bool needs_leader = has_pending_work(client) || client->lookup_count >= MIN_LOOKUPS;
+
+    if (!needs_leader || wait < MIN_WAIT) {
+        return false;
+    }
+    /* Require a sign that the capture would show the client's work, or lookups too frequent to be routine. */
+    bool is_covered = host->has_several_servers || client->has_all_leaders;
+    return is_covered || (is_stranded(client) && client->lookup_count > wait / MIN_WAIT);
+}
+
+/* Returns whether nothing suggests that the client tried the address of its leader, or that the address works. */
+static bool is_leader_untried(const struct client *client, const struct host *host, struct kafka_lru *hosts)
+{
+    const struct kafka_advertised *leader = &client->leader;
+    uint32_t lookup_frame = client->lookups.first.frame;
+
+    /* Leave failed attempts to the outage detector. */
+    if (host->failed_frame > lookup_frame) {
+        return false;
+    }
+    /* Skip an address that any client uses, except on loopback. */
+    const struct host *listener =
+        leader->endpoint.length != 0 ? kafka_lru_find(hosts, &(struct kafka_key){.endpoint = leader->endpoint}) : NULL;
+    if (listener != NULL && (!is_stranded(client) || listener->failed_frame > lookup_frame)) {
+        return false;
+    }
+    return !leader->is_remote_loopback || !is_forwarded(client, host, hosts);
+}
+
+/* Reports a client that has sent only bootstrap requests, if it should have contacted the leader that it looked up. */
 static void report_unused(struct kafka_finding_report *report, const struct client *client, struct kafka_lru *hosts)
 {
     const struct kafka_tcp *tcp = client->connection->tcp;
@@ -178,21 +225,10 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
     const struct kafka_key key = kafka_host_key(tcp->client);
     const struct host *host = kafka_lru_get(hosts, &key);
     const struct kafka_close_info closed = kafka_tcp_find_close(tcp);
-    bool has_work = client->has_work && !client->is_midstream;
-    int64_t wait =
-        kafka_time_between(&client->lookups.first.time, closed.frame != 0 ? &closed.time : &tcp->all->last_time);
-    const struct host *listener =
-        leader->endpoint.length != 0 ? kafka_lru_find(hosts, &(struct kafka_key){.endpoint = leader->endpoint}) : NULL;
-    bool is_stranded = leader->is_remote_loopback && client->names_topics && client->lookup_count >= MIN_LOOKUPS;
-    /* Require a sign that the capture would show the client's work, or lookups too frequent to be routine. */
-    bool is_covered =
-        host->has_several_servers || client->has_all_leaders || (is_stranded && client->lookup_count > wait / MIN_WAIT);
+    const nstime_t *end = closed.frame != 0 ? &closed.time : &tcp->all->last_time;
+    int64_t wait = kafka_time_between(&client->lookups.first.time, end);
 
-    /* Skip an address that any client uses, except on loopback. Leave failed attempts to the outage detector. */
-    if (wait < MIN_WAIT || (!has_work && client->lookup_count < MIN_LOOKUPS) || !is_covered ||
-        host->failed_frame > client->lookups.first.frame ||
-        (listener != NULL && (!is_stranded || listener->failed_frame > client->lookups.first.frame)) ||
-        (leader->is_remote_loopback && is_forwarded(client, host, hosts))) {
+    if (!is_work_overdue(client, host, wait) || !is_leader_untried(client, host, hosts)) {
         return;
     }
     const struct kafka_key subject = {.client = kafka_lru_key(client)->client, .topic = leader->first_led[0]->topic};
@@ -205,12 +241,13 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
         leader->host, leader->endpoint.port, leader->is_remote_loopback ? ", a loopback address, to another host" : "",
         kafka_describe_client(report, subject.client), kafka_describe_duration(report, wait));
     /* Prefer a note for an IP address: a client would try it, so a capture filter may have removed that traffic. */
-    finding->severity =
-        is_stranded || (has_work && leader->endpoint.length == 0) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+    bool has_host_name = leader->endpoint.length == 0;
+    bool is_harmful = is_stranded(client) || (has_pending_work(client) && has_host_name);
+    finding->severity = is_harmful ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->advice = leader->is_remote_loopback ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK
                                                  : KAFKA_ADVICE_ADVERTISED_UNREACHABLE_UNUSED;
     finding->broker = leader->id;
-    if (leader->endpoint.length == 0) {
+    if (has_host_name) {
         kafka_finding_suggest_dns(report, finding);
     }
 }
@@ -223,11 +260,15 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
         const struct kafka_key key = kafka_host_key(link->client);
         struct host *host = kafka_lru_get(hosts, &key);
-        host->first = host->first != NULL ? host->first : link;
+        if (host->first == NULL) {
+            host->first = link;
+        }
         host->has_several_servers |= !kafka_addresses_equal(&host->first->server->sender, &link->server->sender);
-        host->failed_frame = link->server->has_origin ? host->failed_frame : link->client->syn.frame;
         struct host *listener = kafka_lru_get(hosts, &(struct kafka_key){.endpoint = link->server->sender});
-        listener->failed_frame = link->server->has_origin ? listener->failed_frame : link->client->syn.frame;
+        if (!link->server->has_origin) {
+            host->failed_frame = link->client->syn.frame;
+            listener->failed_frame = link->client->syn.frame;
+        }
         (void)kafka_lru_get(hosts, &(struct kafka_key){.endpoint = link->tcp->translated});
         const struct client *client = kafka_lru_find(state, &(struct kafka_key){.client = link->sender});
         if (link->sender != NULL && kafka_is_on_broker_host(link->connection)) {

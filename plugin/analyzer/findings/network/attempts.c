@@ -9,7 +9,10 @@
  */
 #include "analyzer/findings/network/links.h"
 
+/* Fewer failures can be a brief disturbance, which a client overcomes by retrying. */
 #define MIN_ATTEMPTS 3
+
+/* Failures for this long are enough if an ICMP rejection or a working connection rules out a restart. */
 #define MIN_DURATION (2000 * KAFKA_MILLISECOND)
 
 /* The minimum length of a run. MIN_DURATION applies instead if the diagnosis is FILTERED or BLOCKED. */
@@ -112,8 +115,10 @@ static bool has_crashed(const struct kafka_link *previous)
     if (previous == NULL || !previous->is_encrypted || previous->server->tls.alert.frame != 0) {
         return false;
     }
-    return previous->closed.frame != 0 && !previous->closed.by_client ? kafka_tcp_is_complete(previous->server)
-                                                                      : kafka_flow_stuck_time(previous->client) > 0;
+    if (kafka_link_is_closed_by_server(previous)) {
+        return kafka_tcp_is_complete(previous->server);
+    }
+    return kafka_flow_stuck_time(previous->client) > 0;
 }
 
 /*
@@ -187,8 +192,12 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
         return;
     }
     enum diagnosis diagnosis = find_diagnosis(scan, run, has_recovered);
-    bool is_brief = kafka_evidence_duration(&run->links.evidence) < (diagnosis == FILTERED ? MIN_DURATION : MIN_OUTAGE);
-    if (diagnosis == MAYBE_RESTART || (diagnosis != BLOCKED && !is_final && is_brief)) {
+    if (diagnosis == MAYBE_RESTART) {
+        return;
+    }
+    int64_t min_duration = diagnosis == FILTERED ? MIN_DURATION : MIN_OUTAGE;
+    bool is_brief = kafka_evidence_duration(&run->links.evidence) < min_duration;
+    if (is_brief && diagnosis != BLOCKED && !is_final) {
         return;
     }
     struct route *total = kafka_lru_get(
@@ -207,9 +216,10 @@ static enum kafka_advice_id find_advice(const struct run *run, enum diagnosis di
     case FILTERED:
         return KAFKA_ADVICE_CONNECTION_FAILING_FILTERED;
     case BLOCKED:
-        return run->attempts[REJECTED] == 0 ? KAFKA_ADVICE_CONNECTION_FAILING_BLOCKED
-               : run->has_other_request     ? KAFKA_ADVICE_CONNECTION_FAILING_CLOSED
-                                            : KAFKA_ADVICE_CONNECTION_FAILING_LIMIT;
+        if (run->attempts[REJECTED] == 0) {
+            return KAFKA_ADVICE_CONNECTION_FAILING_BLOCKED;
+        }
+        return run->has_other_request ? KAFKA_ADVICE_CONNECTION_FAILING_CLOSED : KAFKA_ADVICE_CONNECTION_FAILING_LIMIT;
     case CRASHED:
         return KAFKA_ADVICE_CONNECTION_FAILING_CRASHED;
     case NO_CONTROLLER:
@@ -229,7 +239,9 @@ static void report_total(struct kafka_finding_report *report, const struct route
     const char *outcome = "failed";
 
     for (enum failure failure = 0; failure < FAILURE_KINDS; failure++) {
-        outcome = run->attempts[failure] == count && run->links.icmp == NULL ? outcomes[failure] : outcome;
+        if (run->attempts[failure] == count && run->links.icmp == NULL) {
+            outcome = outcomes[failure];
+        }
     }
     struct kafka_finding *finding = kafka_link_tally_report(
         report, KAFKA_FINDING_CONNECTION_FAILING, &run->links, "%s could not connect to %s",
@@ -282,13 +294,17 @@ static void add_success(const struct scan *scan, const struct kafka_link *link, 
         end_run(scan, route, true);
         route->run = (struct run){0};
     }
-    route->open += link->closed.frame == 0;
+    if (link->closed.frame == 0) {
+        route->open++;
+    }
     for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
         struct server *server = kafka_lru_get(scan->servers, &keys[i]);
         if (link->server->last_payload.frame > server->last_data.frame) {
             *server = (struct server){link->server->last_payload, link, server->crashed};
         }
-        server->crashed = link->client->syn.frame == 0 && has_crashed(link) ? link : server->crashed;
+        if (link->client->syn.frame == 0 && has_crashed(link)) {
+            server->crashed = link;
+        }
     }
 }
 

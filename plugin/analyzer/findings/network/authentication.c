@@ -80,14 +80,16 @@ static void report_sasl(const struct kafka_lru *all, const struct logins *logins
     const struct logins *anywhere = user != NULL ? kafka_lru_find(all, &(struct kafka_key){.user = user}) : NULL;
     const struct kafka_error *error = kafka_error_find(logins->code);
     bool has_mechanism = logins->mechanism != NULL && g_str_is_ascii(logins->mechanism);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failures->evidence, "%s failed to authenticate%s%s",
-        kafka_name_client(failures->client), user != NULL ? " as " : "", user != NULL ? user : "");
+    const char *mechanism = has_mechanism ? wmem_strdup_printf(report->scope, " (%.20s)", logins->mechanism) : "";
+    const char *error_name = error != NULL ? error->name : "an unknown error";
+    const char *as_user = user != NULL ? wmem_strdup_printf(report->scope, " as %s", user) : "";
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_AUTHENTICATION_FAILING, NULL, &failures->evidence,
+                          "%s failed to authenticate%s", kafka_name_client(failures->client), as_user);
 
     kafka_finding_observe(report, finding, "%s from %s failed with %s%s",
                           kafka_describe_count(report, failures->count, "SASL login"),
-                          kafka_tally_clients(report, failures), error != NULL ? error->name : "an unknown error",
-                          has_mechanism ? wmem_strdup_printf(report->scope, " (%.20s)", logins->mechanism) : "");
+                          kafka_tally_clients(report, failures), error_name, mechanism);
     if (anywhere != NULL && anywhere->accepted != NULL) {
         kafka_finding_observe(report, finding, "That user was accepted from %s",
                               kafka_describe_client(report, anywhere->accepted));

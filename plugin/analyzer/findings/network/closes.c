@@ -165,6 +165,13 @@ static const struct listener *find_listener(const struct kafka_lru *listeners, c
     return listener != NULL ? listener : &unknown;
 }
 
+/* Returns whether the listener's ApiVersions responses give the range of versions for an API. */
+static bool has_version_range(const struct listener *listener, int16_t key)
+{
+    return key >= 0 && key < MAX_API_KEYS && listener->versions[key].is_known;
+}
+
+/* Returns why a listener may have closed the connection at a request, or UNEXPLAINED. */
 static enum cause explain_request(const struct listener *listener, const struct kafka_link *link,
                                   const struct kafka_exchange *request)
 {
@@ -173,7 +180,7 @@ static enum cause explain_request(const struct listener *listener, const struct 
     if (!request->is_first_of_version || link->client->syn.frame == 0 || key == KAFKA_API_API_VERSIONS) {
         return UNEXPLAINED;
     }
-    if (key >= 0 && key < MAX_API_KEYS && listener->versions[key].is_known &&
+    if (has_version_range(listener, key) &&
         (request->api_version < listener->versions[key].min || request->api_version > listener->versions[key].max)) {
         return NOT_OFFERED;
     }
@@ -185,7 +192,7 @@ static enum cause explain_request(const struct listener *listener, const struct 
     }
     /* Ignore the advertised range for Produce, because Kafka 4.0 still advertises versions that it has removed. */
     if (kafka_removed_in(key, request->api_version) != NULL &&
-        (key == KAFKA_API_PRODUCE || key >= MAX_API_KEYS || !listener->versions[key].is_known)) {
+        (key == KAFKA_API_PRODUCE || !has_version_range(listener, key))) {
         return REMOVED;
     }
     return UNEXPLAINED;
@@ -204,9 +211,11 @@ static int64_t idle_before_burst(const struct kafka_link *link)
     if (link->client->burst.frame <= link->server->last_payload.frame) {
         return 0;
     }
-    return link->client->burst.frame == tcp->first_payload_frame && link->client->syn.frame == 0
-               ? kafka_time_between(&tcp->all->first_time, &link->client->delivery.progress.time)
-               : link->client->burst.idle;
+    /* A connection from before the capture has been idle at least since the capture began. */
+    if (link->client->burst.frame == tcp->first_payload_frame && link->client->syn.frame == 0) {
+        return kafka_time_between(&tcp->all->first_time, &link->client->delivery.progress.time);
+    }
+    return link->client->burst.idle;
 }
 
 /* Returns whether the client sent a request after the close. A TLS alert is no request. */
@@ -234,20 +243,26 @@ static int64_t idle_before_close(const struct kafka_link *link)
     return idle_before_burst(link) - kafka_time_between(&link->closed.time, &link->client->delivery.progress.time);
 }
 
+/* Returns whether the client sent the last TLS data. Uses acknowledgments, as one direction may be captured late. */
+static bool has_client_sent_last(const struct kafka_tls_flow *client, const struct kafka_tls_flow *server)
+{
+    if (client->data_frame > server->data_frame) {
+        return server->data_frame == 0 || server->data_received < client->data_end;
+    }
+    return client->data_frame != 0 && client->data_received >= server->data_end;
+}
+
 /* Returns whether an encrypted connection closed soon after the client's unanswered record, or after its handshake. */
 static bool interrupts_tls(const struct kafka_link *link)
 {
     const struct kafka_tls_flow *client = &link->client->tls;
-    bool is_young = link->client->syn.frame != 0 && link->tcp->tls_turns > 2 &&
-                    kafka_time_between(&link->tcp->first.time, &link->closed.time) <= PROMPT;
-    const struct kafka_tls_flow *server = &link->server->tls;
-    /* Use acknowledgments to check that the client sent last, because one direction may be captured late. */
-    bool is_last = client->data_frame > server->data_frame
-                       ? server->data_frame == 0 || server->data_received < client->data_end
-                       : client->data_frame != 0 && client->data_received >= server->data_end;
+    bool has_handshake = link->client->syn.frame != 0 && link->tcp->tls_turns > 2;
 
-    return is_young || (is_last && client->data_frame < link->closed.effective_frame &&
-                        kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT);
+    if (has_handshake && kafka_time_between(&link->tcp->first.time, &link->closed.time) <= PROMPT) {
+        return true;
+    }
+    return has_client_sent_last(client, &link->server->tls) && client->data_frame < link->closed.effective_frame &&
+           kafka_time_between(&client->data_time, &link->closed.time) <= PROMPT;
 }
 
 /*
@@ -259,10 +274,76 @@ static bool is_stale(const struct kafka_link *link)
     const struct kafka_tcp_flow *client = link->client;
     const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(client);
 
-    return icmp != NULL && icmp->kind == KAFKA_ICMP_UNREACHABLE &&
-           (link->server->fin.frame != 0 || link->server->last.frame == 0 ||
-            kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame ||
-            (client->acknowledged >= client->sent.end && !kafka_addresses_equal(&icmp->sender, &client->sender)));
+    if (icmp == NULL || icmp->kind != KAFKA_ICMP_UNREACHABLE) {
+        return false;
+    }
+    bool may_lack_close =
+        link->server->last.frame == 0 || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame;
+    if (link->server->fin.frame != 0 || may_lack_close) {
+        return true;
+    }
+    /* An error from the client's own host may mean that its firewall rejected data that was never captured. */
+    bool is_idle = client->acknowledged >= client->sent.end;
+    return is_idle && !kafka_addresses_equal(&icmp->sender, &client->sender);
+}
+
+/* Returns whether the close followed the connection's last data at once. */
+static bool is_closed_promptly(const struct kafka_link *link)
+{
+    return kafka_time_between(&link->tcp->last_data, &link->closed.time) <= PROMPT;
+}
+
+/* Returns the request that the close interrupted, if it is larger than any that the listener answered; or NULL. */
+static const struct kafka_exchange *find_oversized_request(const struct listener *listener,
+                                                           const struct kafka_link *link)
+{
+    const struct kafka_exchange *large = kafka_link_large_request(link);
+
+    if (large == NULL || !is_closed_promptly(link) || large->request_frame >= link->closed.effective_frame) {
+        return NULL;
+    }
+    return large->request_size > listener->max_answered ? large : NULL;
+}
+
+/* Returns the write with acks=0 that the broker may have rejected by closing the connection, or NULL. */
+static const struct kafka_exchange *find_rejected_write(const struct kafka_link *link)
+{
+    const struct kafka_exchange *write = link->connection != NULL ? link->connection->last_acks_zero : NULL;
+
+    return write != NULL && kafka_may_be_rejected(write, &link->closed) ? write : NULL;
+}
+
+/*
+ * Returns the cause of a close by the broker's side. drop->request is the request that was pending then, or NULL. It is
+ * replaced if another request provoked the close.
+ */
+static enum cause explain_close(const struct listener *listener, const struct kafka_link *link, struct drop *drop)
+{
+    bool is_prompt_reset = is_reset(link) && is_closed_promptly(link);
+    bool is_burst_unacknowledged = link->client->acknowledged <= link->client->burst.start;
+
+    if (is_prompt_reset && drop->idle >= MIN_IDLE && is_burst_unacknowledged) {
+        return AFTER_IDLE;
+    }
+    const struct kafka_exchange *oversized = find_oversized_request(listener, link);
+    if (oversized != NULL) {
+        drop->request = oversized;
+        enum cause cause = explain_request(listener, link, oversized);
+        return cause == UNEXPLAINED ? OVERSIZED : cause;
+    }
+    const struct kafka_exchange *write = find_rejected_write(link);
+    if (write != NULL) {
+        drop->request = write;
+        enum cause cause = explain_request(listener, link, write);
+        return cause == UNEXPLAINED && !is_reset(link) ? ACKS_ZERO : cause;
+    }
+    if (drop->request != NULL && !link->closed.may_be_middlebox) {
+        /* Ignore an orderly close during a long poll. A consumer always has one pending, and safely repeats it. */
+        bool is_poll = drop->request->api_key == KAFKA_API_FETCH && !drop->request->is_first_of_version;
+        return is_poll && !is_reset(link) ? NO_DROP : explain_request(listener, link, drop->request);
+    }
+    bool was_in_use = is_prompt_reset || (link->is_encrypted && interrupts_tls(link));
+    return was_in_use ? UNEXPLAINED : NO_DROP;
 }
 
 static struct drop classify(const struct kafka_lru *listeners, const struct kafka_link *link)
@@ -270,7 +351,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     const struct kafka_connection *connection = link->connection;
     struct drop drop = {NO_DROP, connection != NULL ? kafka_find_oldest_unanswered(connection) : NULL,
                         kafka_link_end(link), idle_before_burst(link)};
-    bool is_closed = link->closed.frame != 0 && !link->closed.by_client;
+    bool is_closed = kafka_link_is_closed_by_server(link);
 
     if (kafka_link_has_invalid_data(link) || link->tcp->tls_failure != NULL || link->tcp->talker == NULL ||
         is_stale(link)) {
@@ -303,30 +384,7 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     if (!was_pending) {
         drop.request = NULL;
     }
-    bool is_prompt = kafka_time_between(&link->tcp->last_data, &link->closed.time) <= PROMPT;
-    const struct kafka_exchange *large = kafka_link_large_request(link);
-    if (is_reset(link) && is_prompt && drop.idle >= MIN_IDLE &&
-        link->client->acknowledged <= link->client->burst.start) {
-        drop.cause = AFTER_IDLE;
-    } else if (connection != NULL && large != NULL && is_prompt &&
-               large->request_frame < link->closed.effective_frame &&
-               large->request_size > find_listener(listeners, link)->max_answered) {
-        drop.request = large;
-        drop.cause = explain_request(find_listener(listeners, link), link, large);
-        drop.cause = drop.cause == UNEXPLAINED ? OVERSIZED : drop.cause;
-    } else if (connection != NULL && connection->last_acks_zero != NULL &&
-               kafka_may_be_rejected(connection->last_acks_zero, &link->closed)) {
-        drop.request = connection->last_acks_zero;
-        drop.cause = explain_request(find_listener(listeners, link), link, drop.request);
-        drop.cause = drop.cause == UNEXPLAINED && !is_reset(link) ? ACKS_ZERO : drop.cause;
-    } else if (drop.request != NULL && !link->closed.may_be_middlebox) {
-        /* Ignore an orderly close during a long poll. A consumer always has one pending, and safely repeats it. */
-        bool is_poll = drop.request->api_key == KAFKA_API_FETCH && !drop.request->is_first_of_version;
-        drop.cause =
-            is_poll && !is_reset(link) ? NO_DROP : explain_request(find_listener(listeners, link), link, drop.request);
-    } else if ((is_reset(link) && is_prompt) || (link->is_encrypted && interrupts_tls(link))) {
-        drop.cause = UNEXPLAINED;
-    }
+    drop.cause = explain_close(find_listener(listeners, link), link, &drop);
     /* Leave connections that never worked to the attempts detector. */
     if (drop.cause == UNEXPLAINED && kafka_link_is_rejected(link)) {
         drop.cause = NO_DROP;
@@ -342,7 +400,10 @@ static void add_age(struct series *series, const struct kafka_link *link)
     if (link->client->syn.frame == 0 || link->closed.frame == 0) {
         return;
     }
-    series->min_age = series->aged++ == 0 ? age : MIN(series->min_age, age);
+    if (series->aged == 0 || age < series->min_age) {
+        series->min_age = age;
+    }
+    series->aged++;
     series->max_age = MAX(series->max_age, age);
     series->max_working_age = MAX(series->max_working_age, kafka_time_between(&link->tcp->first.time, working));
     series->lacks_sasl |=
@@ -387,7 +448,9 @@ static void add_drop(struct series *series, struct route *route, const struct ka
     if (drop->at.frame != link->closed.frame) {
         kafka_evidence_add(&series->links.evidence, &link->client->last);
     }
-    series->resets += is_reset(link);
+    if (is_reset(link)) {
+        series->resets++;
+    }
     add_age(series, link);
     if (route->first.frame == 0) {
         route->first = route->round = drop->at;
@@ -427,18 +490,22 @@ static void describe_time_limit(struct kafka_finding_report *report, struct kafk
     /* Rule out a single event, which also gives equal ages if the connections opened together. */
     bool is_one_event = kafka_evidence_duration(&series->closes) - spread < PROMPT;
 
-    if (series->aged < MIN_AGES || series->min_age < PROMPT || is_one_event || (!is_similar && !may_be_session)) {
+    if (series->aged < MIN_AGES || series->min_age < PROMPT || is_one_event) {
+        return;
+    }
+    if (!is_similar && !may_be_session) {
         return;
     }
     const char *youngest = kafka_describe_duration(report, series->min_age);
     const char *oldest = kafka_describe_duration(report, series->max_age);
-    kafka_finding_observe(
-        report, finding, "All %" PRId64 "%s were %s old", series->aged,
-        series->aged < series->links.count ? " whose start was captured" : "",
-        g_str_equal(youngest, oldest) ? oldest : wmem_strdup_printf(report->scope, "%s to %s", youngest, oldest));
-    if (may_be_session || spread <= tolerance) {
-        finding->advice =
-            may_be_session ? KAFKA_ADVICE_CONNECTION_DROPPED_SESSION : KAFKA_ADVICE_CONNECTION_DROPPED_LIFETIME;
+    const char *ages =
+        g_str_equal(youngest, oldest) ? oldest : wmem_strdup_printf(report->scope, "%s to %s", youngest, oldest);
+    const char *restriction = series->aged < series->links.count ? " whose start was captured" : "";
+    kafka_finding_observe(report, finding, "All %" PRId64 "%s were %s old", series->aged, restriction, ages);
+    if (may_be_session) {
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_SESSION;
+    } else if (spread <= tolerance) {
+        finding->advice = KAFKA_ADVICE_CONNECTION_DROPPED_LIFETIME;
     }
 }
 
@@ -550,35 +617,67 @@ static const char *describe_drops(const struct kafka_finding_report *report, con
     }
 }
 
+static bool is_recurring(const struct series *series)
+{
+    return series->recurrences >= MIN_RECURRENCES && series->is_lasting;
+}
+
+/* Returns whether a restart of the broker does not explain the drops. */
+static bool is_harmful(const struct series *series)
+{
+    switch (series->first.cause) {
+    case NOT_OFFERED:
+    case ACKS_ZERO:
+    case AFTER_IDLE:
+    case UNDELIVERED:
+        return true; /* evident from one drop */
+    case AFTER_CLOSE:
+        /* Without a proven idle timeout, require a long silence and a write that the client gave up. */
+        return series->idle_timeout > 0 || (series->max_idle >= MIN_IDLE && series->has_abandoned_write);
+    default:
+        return is_recurring(series) || series->is_survived;
+    }
+}
+
+static enum kafka_finding_kind find_kind(enum cause cause)
+{
+    switch (cause) {
+    case NOT_OFFERED:
+    case REMOVED:
+        return KAFKA_FINDING_UNSUPPORTED_VERSION;
+    case MISSING_SASL:
+        return KAFKA_FINDING_AUTHENTICATION_FAILING;
+    default:
+        return KAFKA_FINDING_CONNECTION_DROPPED;
+    }
+}
+
+static enum kafka_finding_severity find_severity(const struct series *series)
+{
+    if (is_recurring(series) || series->first.cause == NOT_OFFERED) {
+        return KAFKA_FINDING_ERROR;
+    }
+    return is_harmful(series) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
+}
+
 static void report_series(const struct kafka_lru *listeners, struct kafka_finding_report *report,
                           const struct series *series)
 {
     enum cause cause = series->first.cause;
     const struct kafka_link_tally *links = &series->links;
-    bool is_recurring = series->recurrences >= MIN_RECURRENCES && series->is_lasting;
-    bool is_evident = cause == NOT_OFFERED || cause == ACKS_ZERO || cause == AFTER_IDLE || cause == UNDELIVERED;
-    bool is_harmful = is_recurring || is_evident || series->is_survived;
 
-    if (cause == AFTER_CLOSE) {
-        bool may_be_timeout = series->max_idle >= MIN_IDLE && series->has_abandoned_write;
-        is_harmful = series->idle_timeout > 0 || may_be_timeout;
-    }
-    if (!is_harmful && cause != OVERSIZED) {
+    if (!is_harmful(series) && cause != OVERSIZED) {
         return;
     }
-    enum kafka_finding_kind kind = cause == NOT_OFFERED || cause == REMOVED ? KAFKA_FINDING_UNSUPPORTED_VERSION
-                                   : cause == MISSING_SASL                  ? KAFKA_FINDING_AUTHENTICATION_FAILING
-                                                                            : KAFKA_FINDING_CONNECTION_DROPPED;
     struct kafka_finding *finding = kafka_link_tally_report(
-        report, kind, links, "%s from %s to %s %s %s", kafka_describe_count(report, links->count, "connection"),
-        kafka_link_tally_client_name(report, links), kafka_link_tally_server_name(report, links),
-        links->count == 1 ? "was" : "were", describe_drops(report, series));
+        report, find_kind(cause), links, "%s from %s to %s %s %s",
+        kafka_describe_count(report, links->count, "connection"), kafka_link_tally_client_name(report, links),
+        kafka_link_tally_server_name(report, links), links->count == 1 ? "was" : "were",
+        describe_drops(report, series));
     if (cause != UNDELIVERED && cause != AFTER_IDLE && cause != AFTER_CLOSE) {
         kafka_finding_observe(report, finding, "The broker's side ended %s", links->count == 1 ? "it" : "them");
     }
-    finding->severity = is_recurring || cause == NOT_OFFERED ? KAFKA_FINDING_ERROR
-                        : is_harmful                         ? KAFKA_FINDING_WARNING
-                                                             : KAFKA_FINDING_NOTE;
+    finding->severity = find_severity(series);
     describe_cause(listeners, report, finding, series);
 }
 
@@ -623,7 +722,9 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         }
         if (drop.cause != NO_DROP && !is_black_hole(link, has_black_hole)) {
             /* Keep listeners apart only for undelivered data. The other causes usually concern the client. */
-            key.name = drop.cause == UNDELIVERED ? key.name : NULL;
+            if (drop.cause != UNDELIVERED) {
+                key.name = NULL;
+            }
             /* A load balancer has one idle timeout, but may have a port for each broker. */
             key.endpoint.port = drop.cause == AFTER_CLOSE ? 0 : link->server->sender.port;
             key.category = drop.cause;

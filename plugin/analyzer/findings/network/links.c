@@ -87,23 +87,31 @@ const struct kafka_exchange *kafka_link_large_request(const struct kafka_link *l
     if (last->request_size >= MIN_LARGE_REQUEST) {
         return is_unfinished || last->expects_response ? last : NULL;
     }
+    if (!is_unfinished || last->request_size < KAFKA_MIN_SIZE_LIMIT) {
+        return NULL;
+    }
     /* With acks=0, accept only the first request of its version, because an earlier one may have caused the close. */
-    return is_unfinished && last->request_size >= KAFKA_MIN_SIZE_LIMIT &&
-                   (last->expects_response || last->is_first_of_version)
-               ? last
-               : NULL;
+    return last->expects_response || last->is_first_of_version ? last : NULL;
 }
 
 bool kafka_link_is_rejected(const struct kafka_link *link)
 {
-    const struct kafka_tcp_source *server = link->server->source;
-
     /* Exclude a TLS client at a plaintext listener, which the authentication detector reports. */
-    return !(link->tcp->tls_failure != NULL && server->is_plaintext) && link->server->syn.frame != 0 &&
-           link->closed.frame != 0 && !link->closed.by_client && link->server->sent.end <= 1 &&
-           !kafka_link_has_invalid_data(link) && kafka_drops_frame(&link->tcp->drops) == 0 &&
-           kafka_link_large_request(link) == NULL &&
-           (link->tcp->talker != NULL || kafka_time_between(&link->tcp->first.time, &link->closed.time) < MIN_IDLE);
+    if (link->tcp->tls_failure != NULL && link->server->source->is_plaintext) {
+        return false;
+    }
+    bool was_accepted = link->server->syn.frame != 0;
+    bool has_sent_data = link->server->sent.end > 1;
+    if (!was_accepted || has_sent_data || !kafka_link_is_closed_by_server(link)) {
+        return false;
+    }
+    /* Invalid data or a large request may explain the close, and capture drops may hide a response. */
+    if (kafka_link_has_invalid_data(link) || kafka_drops_frame(&link->tcp->drops) != 0 ||
+        kafka_link_large_request(link) != NULL) {
+        return false;
+    }
+    bool was_used = link->tcp->talker != NULL;
+    return was_used || kafka_time_between(&link->tcp->first.time, &link->closed.time) < MIN_IDLE;
 }
 
 void kafka_link_observe_opening(const struct kafka_finding_report *report, struct kafka_finding *finding,
@@ -177,9 +185,12 @@ bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow)
     }
     int64_t length =
         flow->delivery.loss_frame > flow->delivery.progress.frame ? flow->delivery.loss_length : hole_length(flow);
+    if (length < MIN_LARGE_SEGMENT) {
+        return false;
+    }
     bool is_receiver_alive = kafka_tcp_peer(flow)->last.frame > flow->delivery.progress.frame;
-    return length >= MIN_LARGE_SEGMENT && (length > flow->delivery.max_delivered || is_receiver_alive) &&
-           (is_receiver_alive || flow->delivery.max_delivered > 0);
+    bool has_delivered_only_smaller = flow->delivery.max_delivered > 0 && length > flow->delivery.max_delivered;
+    return is_receiver_alive || has_delivered_only_smaller;
 }
 
 void kafka_observe_other_names(const struct kafka_finding_report *report, struct kafka_finding *finding,
@@ -198,9 +209,15 @@ void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_l
 {
     const struct kafka_link *link = other->first;
 
-    tally->first = tally->first != NULL ? tally->first : link;
-    tally->sender = tally->sender != NULL ? tally->sender : other->sender;
-    tally->icmp = tally->icmp != NULL ? tally->icmp : other->icmp;
+    if (tally->first == NULL) {
+        tally->first = link;
+    }
+    if (tally->sender == NULL) {
+        tally->sender = other->sender;
+    }
+    if (tally->icmp == NULL) {
+        tally->icmp = other->icmp;
+    }
     tally->has_other_hosts |=
         other->has_other_hosts || !kafka_addresses_equal(&link->client->sender, &tally->first->client->sender);
     tally->has_other_clients |=
@@ -225,9 +242,10 @@ const char *kafka_link_tally_client_name(const struct kafka_finding_report *repo
     if (tally->has_other_hosts) {
         return "several hosts";
     }
-    return tally->sender != NULL && tally->sender->id != NULL && !tally->has_other_clients
-               ? tally->sender->id
-               : kafka_format_address(report->scope, &tally->first->client->sender);
+    if (tally->sender != NULL && tally->sender->id != NULL && !tally->has_other_clients) {
+        return tally->sender->id;
+    }
+    return kafka_format_address(report->scope, &tally->first->client->sender);
 }
 
 const char *kafka_link_tally_server_name(const struct kafka_finding_report *report,
@@ -241,17 +259,20 @@ const char *kafka_link_tally_server_name(const struct kafka_finding_report *repo
     return broker->node.id >= 0 ? kafka_name_broker(report, broker) : broker->address;
 }
 
+/* Adds a sentence with the client and the server of the tally's first link. */
 static void observe_ends(const struct kafka_finding_report *report, struct kafka_finding *finding,
                          const struct kafka_link_tally *tally)
 {
     const struct kafka_link *link = tally->first;
+    bool has_other_paths = tally->has_other_clients || tally->has_other_servers;
+    /* A client that is known from a later link may stand in if it is on the same host. */
+    bool is_client_known = link->sender != NULL || (tally->sender != NULL && !tally->has_other_hosts);
+    const char *client = is_client_known ? kafka_describe_client(report, tally->sender)
+                                         : kafka_format_address(report->scope, &link->client->sender);
+    const char *server = kafka_format_endpoint(report->scope, &link->server->sender);
 
-    kafka_finding_observe(report, finding, "%s from %s to %s",
-                          tally->has_other_clients || tally->has_other_servers ? "One path is" : "The path is",
-                          link->sender != NULL || (tally->sender != NULL && !tally->has_other_hosts)
-                              ? kafka_describe_client(report, tally->sender)
-                              : kafka_format_address(report->scope, &link->client->sender),
-                          kafka_format_endpoint(report->scope, &link->server->sender));
+    kafka_finding_observe(report, finding, "%s from %s to %s", has_other_paths ? "One path is" : "The path is", client,
+                          server);
 }
 
 struct kafka_finding *kafka_link_tally_report(struct kafka_finding_report *report, enum kafka_finding_kind kind,

@@ -53,6 +53,12 @@ static inline struct kafka_frame_time kafka_link_end(const struct kafka_link *li
     return (struct kafka_frame_time){link->closed.frame, link->closed.time};
 }
 
+/* Returns whether the broker's side, which may be a proxy, closed the link first. */
+static inline bool kafka_link_is_closed_by_server(const struct kafka_link *link)
+{
+    return link->closed.frame != 0 && !link->closed.by_client;
+}
+
 /*
  * Returns whether the link starts with an RST. That does not prove that a connection existed, and cannot be matched to
  * a translated copy.
@@ -71,9 +77,10 @@ static inline bool kafka_link_is_attempt(const struct kafka_link *link)
 /* Returns whether the TCP or TLS handshake has failed. */
 static inline bool kafka_link_has_failed(const struct kafka_link *link)
 {
-    return kafka_link_is_attempt(link)
-               ? link->server->rst.frame != 0 || link->client->syn_count > 1 || link->client->icmp != NULL
-               : link->tcp->tls_failure != NULL;
+    if (!kafka_link_is_attempt(link)) {
+        return link->tcp->tls_failure != NULL;
+    }
+    return link->server->rst.frame != 0 || link->client->syn_count > 1 || link->client->icmp != NULL;
 }
 
 /* Returns whether the link has data, but packets in only one direction. */

@@ -45,7 +45,9 @@ static void end_silence(struct kafka_silence *silences, const struct kafka_frame
     silences->end = *now;
     if (length_of(silences) >= KAFKA_MIN_SILENCE) {
         for (size_t i = 1; i < KAFKA_SILENCES; i++) {
-            shortest = length_of(&silences[i]) < length_of(shortest) ? &silences[i] : shortest;
+            if (length_of(&silences[i]) < length_of(shortest)) {
+                shortest = &silences[i];
+            }
         }
         *shortest = *silences;
     }
@@ -57,16 +59,19 @@ static void track_response(struct kafka_listener *listener, const struct kafka_d
     const struct kafka_frame_time *now = &message->info.at;
 
     if (message->info.api_key == KAFKA_API_FETCH && !kafka_client_is_raft(message->sender->client)) {
-        listener->first_fetch = listener->first_fetch.frame != 0 ? listener->first_fetch : *now;
+        if (listener->first_fetch.frame == 0) {
+            listener->first_fetch = *now;
+        }
         listener->last_fetch = *now;
     }
     listener->peer = &message->connection->broker;
     end_silence(listener->silences, now);
     listener->silences->leader = listener->advertised;
     listener->silences->tcp = message->connection->tcp;
-    listener->silences->is_abrupt = time_since(&listener->last_fetch, now) < KAFKA_MIN_SILENCE &&
-                                    time_since(&listener->first_fetch, now) >= KAFKA_MIN_SILENCE &&
-                                    time_since(&listener->handover, now) > MAX_SHUTDOWN;
+    bool is_serving_fetches = time_since(&listener->last_fetch, now) < KAFKA_MIN_SILENCE &&
+                              time_since(&listener->first_fetch, now) >= KAFKA_MIN_SILENCE;
+    bool may_be_shutting_down = time_since(&listener->handover, now) <= MAX_SHUTDOWN;
+    listener->silences->is_abrupt = is_serving_fetches && !may_be_shutting_down;
 }
 
 /* Adds a partition to a leader's list, unless it is there or the list is full. The count is thus a lower bound. */
@@ -150,9 +155,13 @@ static void track_metadata(struct kafka_lru *listeners, const struct kafka_decod
     }
     KAFKA_FOR_EACH_ITEM (item, message) {
         struct kafka_advertised *leader = wmem_map_lookup(by_id, GINT_TO_POINTER(item->leader));
-        if (leader != NULL && leader->led++ < G_N_ELEMENTS(leader->first_led)) {
-            leader->first_led[leader->led - 1] = item->partition;
+        if (leader == NULL) {
+            continue;
         }
+        if (leader->led < G_N_ELEMENTS(leader->first_led)) {
+            leader->first_led[leader->led] = item->partition;
+        }
+        leader->led++;
     }
     for (const struct kafka_advertised *broker = brokers; broker < brokers + count; broker++) {
         track_advertised(get_listener(listeners, broker->address), message, broker);

@@ -9,6 +9,7 @@
 
 #include "analyzer/findings/detector.h"
 
+/* Shorter silences are normal: a Fetch request waits up to 500 ms by default (fetch.max.wait.ms). */
 #define KAFKA_MIN_SILENCE (2000 * KAFKA_MILLISECOND)
 #define KAFKA_SILENCES    16
 

@@ -16,6 +16,7 @@
 #include "history/coverage.h"
 #include "model/dns.h"
 
+/* Fewer failed attempts can be a brief disturbance, which a client overcomes by retrying. */
 #define MIN_ATTEMPTS 3
 
 /* For this long, the other brokers may still name a leader that has shut down in an orderly way. */
@@ -96,7 +97,9 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_tcp
         if (outage->evidence.count == 0) {
             *outage = (struct outage){listener, silence, server, broker, .has_data = outage->has_data};
         }
-        outage->broker = outage->broker.node.id < 0 && broker.node.id >= 0 ? broker : outage->broker;
+        if (outage->broker.node.id < 0 && broker.node.id >= 0) {
+            outage->broker = broker;
+        }
         return outage;
     }
     return NULL;
@@ -122,7 +125,9 @@ static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *c
     outage->has_data |= server->sent.end > 1;
     if (!server->has_origin) {
         outage->attempts += client->syn_count;
-        outage->refused += server->rst.frame != 0 ? client->syn_count : 0;
+        if (server->rst.frame != 0) {
+            outage->refused += client->syn_count;
+        }
         add_icmp(outage, client);
         kafka_evidence_add(&outage->evidence, &client->syn);
         kafka_evidence_add(&outage->evidence, &client->last);
@@ -143,9 +148,11 @@ static void scan_rejection(const struct scan *scan, const struct kafka_link *lin
 {
     /* Allow no request other than ApiVersions, because it may be the reason for the close. */
     bool is_harmless = link->connection == NULL || link->connection->last_request->api_key == KAFKA_API_API_VERSIONS;
-    struct outage *outage =
-        is_harmless && kafka_link_is_rejected(link) ? get_outage(scan, link->server, link->tcp->first.frame) : NULL;
 
+    if (!is_harmless || !kafka_link_is_rejected(link)) {
+        return;
+    }
+    struct outage *outage = get_outage(scan, link->server, link->tcp->first.frame);
     if (outage != NULL && outage->attempts == outage->closed && find_server_close(outage->silence) != 0) {
         outage->attempts++;
         outage->closed++;
@@ -157,11 +164,12 @@ static void scan_rejection(const struct scan *scan, const struct kafka_link *lin
 static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
     const struct kafka_period *loss = kafka_periods_get(&client->delivery.losses, 0);
-    struct outage *outage =
-        loss != NULL && kafka_tcp_peer(client)->fin.frame == 0 && kafka_period_length(*loss) >= KAFKA_MIN_SILENCE
-            ? get_outage(scan, kafka_tcp_peer(client), client->delivery.loss_frame)
-            : NULL;
+    const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
 
+    if (loss == NULL || server->fin.frame != 0 || kafka_period_length(*loss) < KAFKA_MIN_SILENCE) {
+        return;
+    }
+    struct outage *outage = get_outage(scan, server, client->delivery.loss_frame);
     /* Require the loss to begin near the last response. After a long pause, a firewall may have expired the flow. */
     if (outage != NULL && ABS(kafka_time_between(&outage->silence->start.time, &loss->start)) < MIN_LONG_OUTAGE) {
         outage->stuck++;
@@ -171,6 +179,7 @@ static void scan_retransmissions(const struct scan *scan, const struct kafka_tcp
     }
 }
 
+/* Returns whether a Metadata response came so long after the first failure that it cannot just be out of date. */
 static bool is_after_failure(const struct outage *outage, const struct kafka_frame_time *event)
 {
     return event->frame != 0 && kafka_time_between(&outage->evidence.first.time, &event->time) >= METADATA_DELAY;
@@ -193,13 +202,11 @@ static bool is_refused(const struct outage *outage)
 
 static const char *describe_failures(const struct kafka_finding_report *report, const struct outage *outage)
 {
-    int64_t count = outage->attempts > 0 ? outage->attempts : outage->stuck;
-
-    return wmem_strdup_printf(report->scope, "%" PRId64 " %s%s", count,
-                              outage->attempts == 0 ? "unresponsive connection"
-                              : is_refused(outage)  ? "refused connection attempt"
-                                                    : "failed connection attempt",
-                              kafka_plural(count));
+    if (outage->attempts == 0) {
+        return kafka_describe_count(report, outage->stuck, "unresponsive connection");
+    }
+    return kafka_describe_count(report, outage->attempts,
+                                is_refused(outage) ? "refused connection attempt" : "failed connection attempt");
 }
 
 /* Adds a sentence with the broker's partitions. It may lead more, because Metadata covers only requested topics. */
@@ -221,23 +228,53 @@ static void observe_led(const struct kafka_finding_report *report, struct kafka_
     }
 }
 
+/* Returns whether clients had no other broker to turn to. */
+static bool is_only_broker(const struct scan *scan, const struct outage *outage)
+{
+    if (outage->listener == &unknown_listener || outage->listener->is_only_broker) {
+        return true;
+    }
+    /* The broker may be advertised by a host name, which only the port links to the failed address. */
+    const struct kafka_listener *named = find_named(scan, outage->server->sender.port);
+    return named != NULL && named->is_only_broker && !named->is_shared;
+}
+
+/* Returns whether a broker stopped acknowledging data, as a host does that has lost power. */
+static bool has_vanished(const struct scan *scan, const struct outage *outage)
+{
+    if (outage->stuck == 0) {
+        return false;
+    }
+    if (outage->attempts > 0) {
+        return true;
+    }
+    /* If no new connection failed, require several stuck ones, to a leader or to the port of an advertised name. */
+    bool was_leader = outage->listener->advertised.led > 0;
+    return outage->stuck > 1 && (was_leader || find_named(scan, outage->server->sender.port) != NULL);
+}
+
+/* Returns whether a long outage began soon after the broker's last response, without a controlled shutdown. */
+static bool has_stopped_abruptly(const struct scan *scan, const struct outage *outage)
+{
+    int64_t time_to_failure = kafka_time_between(&outage->silence->start.time, &outage->evidence.first.time);
+
+    if (kafka_evidence_duration(&outage->evidence) < MIN_LONG_OUTAGE || time_to_failure >= MIN_LONG_OUTAGE) {
+        return false;
+    }
+    return outage->silence->is_abrupt || has_vanished(scan, outage) || closed_as_leader(outage);
+}
+
+/* Reports the outage of a broker that was there before, if it was still a leader, the only one, or stopped abruptly. */
 static void report_down(const struct scan *scan, const struct outage *outage)
 {
     struct kafka_finding_report *report = scan->report;
     const struct kafka_silence *silence = outage->silence;
-    const struct kafka_listener *named = find_named(scan, outage->server->sender.port);
     int64_t duration = kafka_evidence_duration(&outage->evidence);
     bool is_leader = is_after_failure(outage, &silence->led);
-    bool is_alone = (silence->start.frame != 0 || duration >= MIN_LONG_OUTAGE) &&
-                    (outage->listener == &unknown_listener || outage->listener->is_only_broker ||
-                     (named != NULL && named->is_only_broker && !named->is_shared));
-    bool has_failed_repeatedly = outage->stuck > 1 || (outage->stuck == 1 && outage->attempts > 0);
-    bool has_vanished =
-        has_failed_repeatedly && (outage->listener->advertised.led > 0 || named != NULL || outage->attempts > 0);
-    bool is_sudden = (silence->is_abrupt || has_vanished || closed_as_leader(outage)) && duration >= MIN_LONG_OUTAGE &&
-                     kafka_time_between(&silence->start.time, &outage->evidence.first.time) < MIN_LONG_OUTAGE;
+    bool had_responded = silence->start.frame != 0;
+    bool is_cluster_down = is_only_broker(scan, outage) && (had_responded || duration >= MIN_LONG_OUTAGE);
 
-    if (!is_leader && !is_alone && !is_sudden) {
+    if (!is_leader && !is_cluster_down && !has_stopped_abruptly(scan, outage)) {
         return;
     }
     struct kafka_evidence evidence = {0};
@@ -246,6 +283,7 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     kafka_evidence_add_frame(&evidence, silence->led.frame);
     kafka_evidence_add_frame(&evidence, silence->end.frame);
     kafka_evidence_merge(&evidence, &outage->evidence);
+    /* Name no partitions if several brokers share the listener. */
     const struct kafka_advertised *leader =
         outage->listener->is_shared ? &unknown_listener.advertised : &silence->leader;
     struct kafka_finding *finding = kafka_finding_add(
@@ -264,28 +302,61 @@ static void report_down(const struct scan *scan, const struct outage *outage)
     if (silence->end.frame != 0) {
         kafka_finding_observe(report, finding, "It responded later");
     }
-    finding->advice = is_refused(outage) ? KAFKA_ADVICE_BROKER_DOWN_REFUSED : finding->advice;
+    if (is_refused(outage)) {
+        finding->advice = KAFKA_ADVICE_BROKER_DOWN_REFUSED;
+    }
     finding->end_frame = silence->end.frame;
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
     kafka_finding_set_broker(finding, &outage->broker);
 }
 
+/* Returns whether the failures were at an advertised address that never sent data, and was still needed. */
+static bool is_advertised_in_vain(const struct outage *outage)
+{
+    const struct kafka_listener *listener = outage->listener;
+
+    if (listener->advertised.host == NULL || outage->has_data) {
+        return false;
+    }
+    /* For a host name, skip failures that precede the Metadata response. They may be at a stale bootstrap address. */
+    bool is_address_unknown = listener->advertised.endpoint.length == 0 && outage->server->tcp->dns_answer == NULL;
+    if (is_address_unknown && outage->evidence.first.frame < listener->advertised_frame) {
+        return false;
+    }
+    bool is_still_advertised = is_after_failure(outage, &outage->silence->listed);
+    return is_still_advertised || kafka_evidence_duration(&outage->evidence) >= MIN_LONG_OUTAGE;
+}
+
+/* Returns whether Metadata shows that the broker is alive: it is the only one, or stayed longer than a dead one. */
+static bool is_running(const struct outage *outage)
+{
+    const struct kafka_frame_time *listed = &outage->silence->listed;
+
+    if (!is_after_failure(outage, listed)) {
+        return false;
+    }
+    return outage->listener->is_only_broker ||
+           kafka_time_between(&outage->evidence.first.time, &listed->time) >= KAFKA_MAX_FENCING_DELAY;
+}
+
+static const char *describe_advertisement(const struct kafka_advertised *broker)
+{
+    if (broker->endpoint.length == 0) {
+        return "by a host name with that port";
+    }
+    return broker->is_remote_loopback ? "at that loopback address" : "at that address";
+}
+
+/* Reports the outage of a listener that never responded, if its advertised address may be wrong. */
 static void report_unreachable(struct kafka_finding_report *report, const struct outage *outage)
 {
     const struct kafka_listener *listener = outage->listener;
     const struct kafka_advertised *broker = &listener->advertised;
     const struct kafka_dns_query *answer = outage->server->tcp->dns_answer;
     bool is_named = broker->endpoint.length == 0;
-    bool is_current = is_after_failure(outage, &outage->silence->listed);
-    bool is_alive = is_current && (listener->is_only_broker ||
-                                   kafka_time_between(&outage->evidence.first.time, &outage->silence->listed.time) >=
-                                       KAFKA_MAX_FENCING_DELAY);
 
-    /* For a host name, skip failures that precede the Metadata response. They may be at a stale bootstrap address. */
-    if (broker->host == NULL || outage->has_data ||
-        (is_named && answer == NULL && outage->evidence.first.frame < listener->advertised_frame) ||
-        (!is_current && kafka_evidence_duration(&outage->evidence) < MIN_LONG_OUTAGE)) {
+    if (!is_advertised_in_vain(outage)) {
         return;
     }
     struct kafka_evidence evidence = {0};
@@ -300,10 +371,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
         kafka_finding_add(report, KAFKA_FINDING_ADVERTISED_UNREACHABLE, &subject, &evidence, "%s cannot reach %s at %s",
                           kafka_name_client(listener->recipient), name, endpoint);
     kafka_finding_observe(report, finding, "The broker is advertised to %s %s",
-                          kafka_describe_client(report, listener->recipient),
-                          is_named                     ? "by a host name with that port"
-                          : broker->is_remote_loopback ? "at that loopback address"
-                                                       : "at that address");
+                          kafka_describe_client(report, listener->recipient), describe_advertisement(broker));
     if (is_named && answer != NULL) {
         kafka_finding_observe(report, finding, "DNS server %s resolved %s to that %saddress",
                               kafka_format_address(report->scope, &answer->resolver), answer->lookups->name->text,
@@ -314,8 +382,11 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
     finding->count = outage->attempts;
     kafka_finding_add_icmp(report, finding, outage->icmp);
-    finding->advice = is_alive && !is_named ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_RUNNING : finding->advice;
-    finding->advice = broker->is_remote_loopback ? KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK : finding->advice;
+    if (broker->is_remote_loopback) {
+        finding->advice = KAFKA_ADVICE_ADVERTISED_UNREACHABLE_LOOPBACK;
+    } else if (!is_named && is_running(outage)) {
+        finding->advice = KAFKA_ADVICE_ADVERTISED_UNREACHABLE_RUNNING;
+    }
     kafka_finding_set_broker(finding, &outage->broker);
     if (is_named) {
         kafka_finding_suggest_dns(report, finding);
@@ -367,15 +438,35 @@ static void list_outage(const struct scan *scan, const struct outage *outage)
     }
 }
 
+/* Returns whether a connection with a Kafka port was accepted or carried data. */
+static bool is_kafka_traffic(const struct scan *scan, const struct kafka_tcp *tcp)
+{
+    bool was_accepted = tcp->flows[0].syn_count > 0 && tcp->flows[1].syn_count > 0;
+
+    if (!was_accepted && tcp->first_payload_frame == 0) {
+        return false;
+    }
+    return has_kafka_port(scan, &tcp->flows[0].sender) || has_kafka_port(scan, &tcp->flows[1].sender);
+}
+
+/* Returns whether the failures are numerous and lasting enough to count as an outage. */
+static bool is_confirmed(const struct outage *outage)
+{
+    /* Leave a filter or an MTU problem to other detectors. Neither shows whether the broker is running. */
+    if (outage->icmp != NULL && outage->icmp->kind != KAFKA_ICMP_UNREACHABLE) {
+        return false;
+    }
+    bool has_enough_failures = outage->attempts >= MIN_ATTEMPTS || outage->stuck > 0;
+    return has_enough_failures && kafka_evidence_duration(&outage->evidence) >= KAFKA_MIN_SILENCE;
+}
+
 static void for_each_outage(const void *state, struct kafka_finding_report *report,
                             void (*callback)(const struct scan *scan, const struct outage *outage))
 {
     struct scan scan = {state, report, kafka_lru_new_totals(report->scope, sizeof(struct outage)), false};
 
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
-        scan.has_traffic |=
-            (tcp->first_payload_frame != 0 || (tcp->flows[0].syn_count > 0 && tcp->flows[1].syn_count > 0)) &&
-            (has_kafka_port(&scan, &tcp->flows[0].sender) || has_kafka_port(&scan, &tcp->flows[1].sender));
+        scan.has_traffic |= is_kafka_traffic(&scan, tcp);
     }
     for (const struct kafka_tcp *tcp = report->history->tcp->newest; tcp != NULL; tcp = tcp->previous) {
         if (tcp->client != NULL) {
@@ -388,10 +479,7 @@ static void for_each_outage(const void *state, struct kafka_finding_report *repo
         scan_rejection(&scan, link);
     }
     for (const struct outage *each = NULL; (each = kafka_lru_next(scan.outages, each)) != NULL;) {
-        /* Leave a filter or an MTU problem to other detectors. Neither shows whether the broker is running. */
-        if ((each->attempts >= MIN_ATTEMPTS || each->stuck > 0) &&
-            (each->icmp == NULL || each->icmp->kind == KAFKA_ICMP_UNREACHABLE) &&
-            kafka_evidence_duration(&each->evidence) >= KAFKA_MIN_SILENCE) {
+        if (is_confirmed(each)) {
             callback(&scan, each);
         }
     }

@@ -21,6 +21,7 @@
 /* The minimum retransmission timeout of Linux. Captures merged from two hosts repeat each packet sooner. */
 #define MIN_RTO (200 * KAFKA_MILLISECOND)
 
+/* Fewer late acknowledgments can be a single hiccup rather than a queue. */
 #define MIN_LATE_ACKS 3
 
 /* The connections between a client address and a broker address, or those of several such paths. */
@@ -89,22 +90,32 @@ static void add_link(struct path *path, const struct kafka_link *link, enum prob
     }
 }
 
+/* Returns whether a path lost enough time waiting for retransmissions, in one long wait or in many short ones. */
+static bool has_harmful_loss(const struct path *path)
+{
+    const struct kafka_tcp_delays *waits = &path->delays;
+    bool has_timeout = waits->longest >= MIN_RTO;
+    bool is_frequent = waits->count >= MIN_LOSSES && waits->count >= path->segments / LOSS_RATIO;
+
+    if (waits->longest >= MIN_OUTAGE) {
+        return true;
+    }
+    return has_timeout && is_frequent && waits->total >= MIN_TOTAL;
+}
+
 static bool is_bad(const struct path paths[PROBLEMS], enum problem problem)
 {
-    const struct kafka_tcp_delays *delays = &paths[problem].delays;
     /* Report delay instead of loss if late ACKs are substantial, because a queue also provokes retransmissions. */
     bool is_queueing =
         paths[LATE_ACK].delays.count >= MIN_LATE_ACKS && paths[LATE_ACK].delays.total >= paths[LOSS].delays.total / 2;
 
     switch (problem) {
     case LOSS:
-        return !is_queueing && (delays->longest >= MIN_OUTAGE ||
-                                (delays->longest >= MIN_RTO && delays->count >= MIN_LOSSES &&
-                                 delays->total >= MIN_TOTAL && delays->count >= paths[LOSS].segments / LOSS_RATIO));
+        return !is_queueing && has_harmful_loss(&paths[LOSS]);
     case LATE_ACK:
         return is_queueing;
     default:
-        return delays->longest >= MIN_OUTAGE;
+        return paths[problem].delays.longest >= MIN_OUTAGE;
     }
 }
 
@@ -176,9 +187,11 @@ static void report_path(struct kafka_finding_report *report, struct path *path, 
         kafka_finding_observe(report, finding, "The affected connections share the client's host");
     }
     finding->count = delays->count;
-    finding->broker = is_client ? -1 : finding->broker;
-    finding->address =
-        kafka_format_address(report->scope, &(is_client ? links->first->client : links->first->server)->sender);
+    if (is_client) {
+        finding->broker = -1;
+    }
+    const struct kafka_tcp_flow *shared_end = is_client ? links->first->client : links->first->server;
+    finding->address = kafka_format_address(report->scope, &shared_end->sender);
 }
 
 static void report_delays(const struct scan *scan, struct kafka_links links)
@@ -219,6 +232,16 @@ struct black_hole {
     bool is_confirmed; /* small packets passed meanwhile, on the same connection or a new one */
 };
 
+/* Returns whether a flow retransmits a segment larger than any it has delivered, while its receiver still responds. */
+static bool loses_only_large_segment(const struct kafka_tcp_flow *flow)
+{
+    const struct kafka_tcp_delivery *delivery = &flow->delivery;
+    bool is_retransmitting = delivery->loss_frame > delivery->progress.frame;
+    bool is_receiver_alive = kafka_tcp_peer(flow)->last.frame > delivery->loss_frame;
+
+    return is_retransmitting && is_receiver_alive && delivery->loss_length > delivery->max_delivered;
+}
+
 static void report_black_holes(struct kafka_finding_report *report, struct kafka_links links)
 {
     struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct black_hole));
@@ -230,11 +253,10 @@ static void report_black_holes(struct kafka_finding_report *report, struct kafka
             continue;
         }
         struct black_hole *hole = kafka_lru_get(all, &key);
-        const struct kafka_tcp_flow *receiver = kafka_tcp_peer(flow);
-        hole->is_confirmed |= (hole->links.count > 0 && link->client->syn.frame > hole->links.evidence.first.frame) ||
-                              (receiver->last.frame > flow->delivery.loss_frame &&
-                               flow->delivery.loss_frame > flow->delivery.progress.frame &&
-                               flow->delivery.loss_length > flow->delivery.max_delivered);
+        bool has_reconnected = hole->links.count > 0 && link->client->syn.frame > hole->links.evidence.first.frame;
+        if (has_reconnected || loses_only_large_segment(flow)) {
+            hole->is_confirmed = true;
+        }
         kafka_link_tally_add(&hole->links, link);
         kafka_evidence_add(&hole->links.evidence, &flow->delivery.progress);
         kafka_evidence_add(&hole->links.evidence, &flow->last);

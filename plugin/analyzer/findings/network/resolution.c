@@ -20,6 +20,7 @@
 /* A client that needs a broker looks it up again within this time. */
 #define MAX_BACKOFF (120000 * KAFKA_MILLISECOND)
 
+/* Fewer failed queries or connection attempts can be a brief disturbance, which a retry overcomes. */
 #define MIN_ATTEMPTS 3
 
 /* A slow lookup is a note. It is a warning if several were slow, and one took HARMFUL_LOOKUP. */
@@ -91,7 +92,9 @@ static void add_link(const struct scan *scan, const struct kafka_link *link)
         if (name != NULL && data->frame != 0) {
             struct route *route = get_route(scan, hosts[i], name);
             kafka_list_add(&route->served, scan->report->scope, &link->tcp->first.frame, sizeof(uint32_t));
-            route->last_data = data->frame > route->last_data.frame ? *data : route->last_data;
+            if (data->frame > route->last_data.frame) {
+                route->last_data = *data;
+            }
         }
     }
     if (name != NULL && data->frame != 0) {
@@ -195,10 +198,88 @@ static bool has_given_up(const struct scan *scan, const struct failures *run)
     const struct kafka_frame_time *end = &lookups->latest[run->last->is_ipv6]->answered;
     uint32_t closed = route_of(scan, &lookups->host, NULL)->end_frame;
 
-    return kafka_evidence_duration(&run->evidence) >= MAX_REACTION ||
-           (end->frame != 0 && !may_lack_packets(scan, &lookups->host, run->evidence.first.frame) &&
-            ((closed > end->frame && closed != UINT32_MAX) ||
-             kafka_time_between(&end->time, &scan->report->history->tcp->last_time) >= MAX_REACTION));
+    if (kafka_evidence_duration(&run->evidence) >= MAX_REACTION) {
+        return true;
+    }
+    if (end->frame == 0 || may_lack_packets(scan, &lookups->host, run->evidence.first.frame)) {
+        return false;
+    }
+    bool has_disconnected = closed > end->frame && closed != UINT32_MAX;
+    return has_disconnected || kafka_time_between(&end->time, &scan->report->history->tcp->last_time) >= MAX_REACTION;
+}
+
+/* Returns whether all Metadata responses since a query was sent have listed its broker. */
+static bool is_still_listed(const struct kafka_dns_query *query)
+{
+    return query->listed_since != 0 && query->listed_since == kafka_hostname_listed_since(query->lookups->name);
+}
+
+/* Returns whether the host gave up on a name that had never worked for it, although Metadata always listed it. */
+static bool has_never_worked(const struct scan *scan, const struct failures *run)
+{
+    const struct kafka_lookups *lookups = run->last->lookups;
+
+    if (!is_still_listed(run->last) || lookups->name->has_returned) {
+        return false;
+    }
+    if (run->follows_address || route_of(scan, &lookups->host, lookups->name)->served != NULL) {
+        return false;
+    }
+    return has_given_up(scan, run);
+}
+
+/* Returns whether the broker was running during the failures. A stopped one may lose its DNS record. */
+static bool was_broker_running(const struct scan *scan, const struct failures *run, bool has_recovered)
+{
+    const struct kafka_hostname *name = run->last->lookups->name;
+
+    if (time_running(scan, name, &run->evidence.first) < MIN_DURATION) {
+        return false;
+    }
+    /* Without Metadata, assume that the broker was restarting if the host recovered. */
+    if (run->last->listed_since == 0) {
+        return !has_recovered;
+    }
+    if (is_still_listed(run->last)) {
+        return true;
+    }
+    /* If the broker left Metadata soon after the failures began, it may have been dead. */
+    const struct kafka_frame_time *left = kafka_hostname_listed_since(name) != 0 ? &name->left : &name->listed;
+    int64_t time_listed = kafka_time_between(&run->evidence.first.time, &left->time);
+    return MAX(kafka_evidence_duration(&run->evidence), time_listed) >= KAFKA_MAX_FENCING_DELAY;
+}
+
+/* Returns whether the failures lasted longer than a start or stop of the broker explains. */
+static bool has_lasted(const struct failures *run, bool is_running, bool has_recovered)
+{
+    int64_t duration = kafka_evidence_duration(&run->evidence);
+
+    if (is_running) {
+        return duration >= MIN_DURATION;
+    }
+    return !has_recovered && duration >= KAFKA_MAX_FENCING_DELAY;
+}
+
+/* Returns whether a Kafka client asked for a leader, or still cannot resolve a broker that was never absent. */
+static bool needs_broker(const struct scan *scan, const struct kafka_dns_query *query, bool has_recovered)
+{
+    const struct kafka_lookups *lookups = query->lookups;
+    bool is_client =
+        kafka_endpoint_is_loopback(&lookups->host) || get_route(scan, &lookups->host, NULL)->links.count > 0;
+
+    if (!is_client) {
+        return false;
+    }
+    return query->is_for_leader || (!lookups->name->has_returned && !has_recovered);
+}
+
+/* Returns the severity of a host's failure to reach a broker, which it may not need. */
+static enum kafka_finding_severity find_severity(bool is_needed, bool has_recovered)
+{
+    if (!is_needed) {
+        return KAFKA_FINDING_NOTE;
+    }
+    return has_recovered ? KAFKA_FINDING_WARNING : KAFKA_FINDING_ERROR;
 }
 
 /* Reports a run of negative answers, unless it is harmless. `is_resolved` is true if an address ended the run. */
@@ -209,25 +290,20 @@ static void report_failures(const struct scan *scan, const struct failures *run,
                                           [KAFKA_DNS_SERVFAIL] = "SERVFAIL",
                                           [KAFKA_DNS_REFUSED] = "REFUSED"};
     const struct kafka_dns_query *last = run->last;
-    uint32_t connected = last != NULL ? next_connection(scan, last->lookups, run->evidence.first.frame) : 0;
 
-    if (last == NULL || connected < last->answered.frame) {
+    if (last == NULL) {
+        return;
+    }
+    /* Skip the run if the host reached the broker in spite of it. */
+    uint32_t connected = next_connection(scan, last->lookups, run->evidence.first.frame);
+    if (connected < last->answered.frame) {
         return;
     }
     const struct kafka_hostname *name = last->lookups->name;
-    int64_t duration = kafka_evidence_duration(&run->evidence);
     bool has_recovered = is_resolved || connected != UINT32_MAX;
-    bool is_listed = last->listed_since != 0 && last->listed_since == kafka_hostname_listed_since(name);
-    bool never_worked = is_listed && !name->has_returned && !has_recovered && !run->follows_address &&
-                        route_of(scan, &last->lookups->host, name)->served == NULL && has_given_up(scan, run);
-    /* Check that the broker stayed in Metadata. If it left soon after the failures began, it may have been dead. */
-    const struct kafka_frame_time *left = kafka_hostname_listed_since(name) != 0 ? &name->left : &name->listed;
-    bool has_stayed = is_listed || MAX(duration, kafka_time_between(&run->evidence.first.time, &left->time)) >=
-                                       KAFKA_MAX_FENCING_DELAY;
-    /* Without Metadata, assume that the broker was restarting if the host recovered. */
-    bool is_running = time_running(scan, name, &run->evidence.first) >= MIN_DURATION &&
-                      (last->listed_since != 0 ? has_stayed : !has_recovered);
-    if (!never_worked && (is_running ? duration < MIN_DURATION : has_recovered || duration < KAFKA_MAX_FENCING_DELAY)) {
+    bool never_worked = !has_recovered && has_never_worked(scan, run);
+    bool is_running = was_broker_running(scan, run, has_recovered);
+    if (!never_worked && !has_lasted(run, is_running, has_recovered)) {
         return;
     }
     struct kafka_finding *finding = add_finding(scan, &last->lookups->host, &run->evidence);
@@ -243,14 +319,15 @@ static void report_failures(const struct scan *scan, const struct failures *run,
                               is_resolved ? "The name resolved later" : "The broker was reached later");
     }
     kafka_evidence_add_frame(&finding->evidence, last->listed_since);
-    bool is_client = kafka_endpoint_is_loopback(&last->lookups->host) ||
-                     get_route(scan, &last->lookups->host, NULL)->links.count > 0;
-    bool is_needed =
-        never_worked || (is_running && is_client && (last->is_for_leader || (!name->has_returned && !has_recovered)));
-    finding->severity = !is_needed ? KAFKA_FINDING_NOTE : has_recovered ? KAFKA_FINDING_WARNING : KAFKA_FINDING_ERROR;
-    finding->advice = last->result >= KAFKA_DNS_SERVFAIL ? KAFKA_ADVICE_NAME_RESOLUTION_FAILED
-                      : never_worked                     ? KAFKA_ADVICE_NAME_RESOLUTION
-                                                         : KAFKA_ADVICE_NAME_RESOLUTION_TEMPORARY;
+    bool is_needed = never_worked || (is_running && needs_broker(scan, last, has_recovered));
+    finding->severity = find_severity(is_needed, has_recovered);
+    if (last->result >= KAFKA_DNS_SERVFAIL) {
+        finding->advice = KAFKA_ADVICE_NAME_RESOLUTION_FAILED;
+    } else if (never_worked) {
+        finding->advice = KAFKA_ADVICE_NAME_RESOLUTION;
+    } else {
+        finding->advice = KAFKA_ADVICE_NAME_RESOLUTION_TEMPORARY;
+    }
     finding->count = run->count;
     finding->is_ongoing = !has_recovered;
 }
@@ -258,10 +335,16 @@ static void report_failures(const struct scan *scan, const struct failures *run,
 /* Returns whether an answer says that the name itself has no address. An empty AAAA answer is normal. */
 static bool is_failure(const struct kafka_dns_query *query)
 {
-    bool is_negative = query->is_ipv6 ? query->result > KAFKA_DNS_NODATA && query->lookups->latest[0] == NULL
-                                      : query->result >= KAFKA_DNS_NODATA;
+    bool is_broker_absent = query->listed_since == 0 && query->lookups->name->listed.frame != 0;
 
-    return query->is_exact && is_negative && (query->listed_since != 0 || query->lookups->name->listed.frame == 0);
+    if (!query->is_exact || is_broker_absent) {
+        return false;
+    }
+    if (query->is_ipv6) {
+        bool has_ipv4_query = query->lookups->latest[0] != NULL;
+        return query->result > KAFKA_DNS_NODATA && !has_ipv4_query;
+    }
+    return query->result >= KAFKA_DNS_NODATA;
 }
 
 static void scan_answers(const struct scan *scan, const struct kafka_lookups *lookups)
@@ -315,6 +398,33 @@ static int64_t lookup_time(const struct kafka_dns_query *query)
     return query != NULL ? kafka_time_between(&query->first->sent.time, &query->answered.time) : 0;
 }
 
+/* Returns whether the host was waiting for the answer to a query. `connected` is the frame of its next connection. */
+static bool ends_lookup(const struct kafka_dns_query *query, uint32_t connected, bool is_ipv4_slow)
+{
+    if (!query->is_ipv6 || query->lookups->resolved[0] == NULL) {
+        return query->result == KAFKA_DNS_ADDRESS;
+    }
+    /* If an A query succeeded, count an AAAA answer (empty or not) only if it alone delayed the connection. */
+    bool is_answered = query->result == KAFKA_DNS_ADDRESS || query->result == KAFKA_DNS_NODATA;
+    return is_answered && !is_ipv4_slow && connected > query->answered.frame;
+}
+
+/*
+ * Returns whether the host continued as if a query had been answered. `connected` is the frame of its next connection,
+ * or UINT32_MAX. `resolved` is that of the latest answer with an address, or 0.
+ */
+static bool has_gone_on(const struct kafka_dns_query *query, uint32_t connected, uint32_t resolved)
+{
+    bool connected_before_retry = !query->is_ipv6 && connected < query->last_sent.frame;
+    bool connected_without_answer = connected != UINT32_MAX && resolved < query->sent.frame;
+
+    if (connected_before_retry || connected_without_answer) {
+        return true;
+    }
+    bool has_continued_search = query->successor != NULL || query->is_successor;
+    return has_continued_search && !query->is_rejected && resolved == 0;
+}
+
 /* Counts a slow or unanswered query for its resolver. `is_ipv4_slow`: the host had a slow A lookup of the name. */
 static void scan_delay(const struct scan *scan, const struct kafka_dns_query *query, bool is_ipv4_slow)
 {
@@ -322,19 +432,14 @@ static void scan_delay(const struct scan *scan, const struct kafka_dns_query *qu
     uint32_t resolved = MAX(answered_frame(lookups->resolved[0]), answered_frame(lookups->resolved[1]));
     uint32_t connected = next_connection(scan, lookups, query->first->sent.frame);
     bool is_silent = query->retries > 0 && (query->answered.frame == 0 || query->has_failed_over);
-    /* If an A query succeeded, count an AAAA answer (empty or not) only if it alone delayed the connection. */
-    bool ends_lookup = query->is_ipv6 && lookups->resolved[0] != NULL
-                           ? (query->result == KAFKA_DNS_ADDRESS || query->result == KAFKA_DNS_NODATA) &&
-                                 !is_ipv4_slow && connected > query->answered.frame
-                           : query->result == KAFKA_DNS_ADDRESS;
-    bool is_slow = ends_lookup && lookup_time(query) >= SLOW_LOOKUP;
-    /* Assume that the capture missed the response if the host continued as if it had one. */
-    bool has_gone_on = (connected < query->last_sent.frame && !query->is_ipv6) ||
-                       (connected != UINT32_MAX && resolved < query->sent.frame) ||
-                       ((query->successor != NULL || query->is_successor) && !query->is_rejected && resolved == 0);
+    bool is_slow = ends_lookup(query, connected, is_ipv4_slow) && lookup_time(query) >= SLOW_LOOKUP;
 
-    if ((!is_silent && !is_slow) ||
-        (query->has_retries && (has_gone_on || may_lack_packets(scan, &lookups->host, query->first->sent.frame)))) {
+    if (!is_silent && !is_slow) {
+        return;
+    }
+    /* Ignore retries if the capture may have missed the response. */
+    if (query->has_retries &&
+        (has_gone_on(query, connected, resolved) || may_lack_packets(scan, &lookups->host, query->first->sent.frame))) {
         return;
     }
     struct resolver *resolver =
@@ -342,14 +447,18 @@ static void scan_delay(const struct scan *scan, const struct kafka_dns_query *qu
                                                            .endpoint = query->resolver});
     if (is_silent) {
         resolver->unanswered += query->has_failed_over ? 1 : query->retries + 1;
-        resolver->silent = resolver->silent == NULL || resolver->silent->is_ipv6 ? query : resolver->silent;
+        if (resolver->silent == NULL || resolver->silent->is_ipv6) {
+            resolver->silent = query;
+        }
         resolver->is_blocking |= resolved < query->sent.frame && !query->has_failed_over;
         kafka_evidence_add(&resolver->silence, &query->sent);
         kafka_evidence_add(&resolver->silence, &query->last_sent);
     }
     if (is_slow) {
         resolver->slow_count++;
-        resolver->slowest = lookup_time(query) > lookup_time(resolver->slowest) ? query : resolver->slowest;
+        if (lookup_time(query) > lookup_time(resolver->slowest)) {
+            resolver->slowest = query;
+        }
         kafka_evidence_add(&resolver->slow, &query->first->sent);
         kafka_evidence_add(&resolver->slow, &query->answered);
     }
@@ -406,21 +515,40 @@ static const struct kafka_link *find_move(const struct scan *scan, const struct 
     return served->count > 0 && served->last.frame < moved->tcp->first.frame ? moved : NULL;
 }
 
+/* Returns the frame of the Metadata response that shows a broker's return, or 0 if there is none or it is absent. */
+static uint32_t find_relisting(const struct kafka_hostname *name)
+{
+    if (kafka_hostname_listed_since(name) == 0) {
+        return 0;
+    }
+    /* Fall back to the broker's election as a leader, because infrequent Metadata requests miss its absence. */
+    return name->has_returned ? name->listed_since : name->elected_frame;
+}
+
+/* Returns whether `link` goes to an address from before the broker's return, which Metadata shows in `relisted`. */
+static bool has_old_address(const struct scan *scan, const struct kafka_hostname *name, const struct kafka_link *link,
+                            uint32_t relisted)
+{
+    const struct kafka_evidence *served = get_served(scan, name, link);
+    const struct kafka_dns_query *answer = link->tcp->dns_answer;
+
+    if (served->count > 0) {
+        return served->last.frame < relisted;
+    }
+    return answer != NULL && answer->sent.frame < name->left.frame;
+}
+
 /* Returns the frame in which the broker came back, if `link` goes to an address from before that; or 0. */
 static uint32_t find_return(const struct scan *scan, const struct kafka_hostname *name, const struct kafka_link *link)
 {
     const struct kafka_link *moved = find_move(scan, name, link);
-    const struct kafka_evidence *served = get_served(scan, name, link);
-    const struct kafka_dns_query *answer = link->tcp->dns_answer;
-    /* Fall back to the broker's election as a leader, because infrequent Metadata requests miss its absence. */
-    uint32_t listed = kafka_hostname_listed_since(name) == 0 ? 0
-                      : name->has_returned                   ? name->listed_since
-                                                             : name->elected_frame;
-    bool is_old =
-        served->count > 0 ? served->last.frame < listed : answer != NULL && answer->sent.frame < name->left.frame;
     uint32_t arrived = moved != NULL ? moved->tcp->first.frame : 0;
+    uint32_t relisted = find_relisting(name);
 
-    return is_old && listed != 0 && (arrived == 0 || listed < arrived) ? listed : arrived;
+    if (relisted == 0 || !has_old_address(scan, name, link, relisted)) {
+        return arrived;
+    }
+    return arrived != 0 ? MIN(arrived, relisted) : relisted;
 }
 
 static void report_attempts(const struct scan *scan, const struct route *route, bool has_recovered)
@@ -464,7 +592,7 @@ static void report_attempts(const struct scan *scan, const struct route *route, 
                                         : "DNS still returned that address");
     }
     bool is_needed = name->listed.frame == 0 || name->led_frame > run->since_return.first.frame;
-    finding->severity = !is_needed ? KAFKA_FINDING_NOTE : has_recovered ? KAFKA_FINDING_WARNING : KAFKA_FINDING_ERROR;
+    finding->severity = find_severity(is_needed, has_recovered);
     finding->advice = KAFKA_ADVICE_NAME_RESOLUTION_STALE;
     finding->count = run->count;
     finding->is_ongoing = !has_recovered;

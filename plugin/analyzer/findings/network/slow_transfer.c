@@ -9,6 +9,7 @@
 #include "analyzer/findings/network/links.h"
 #include "net/track/delivery.h"
 
+/* Fewer or briefer slow responses can be a consumer that is catching up. */
 #define MIN_RESPONSES 3
 #define MIN_TRANSFER  (500 * KAFKA_MILLISECOND) /* of one response */
 #define MIN_DURATION  (5000 * KAFKA_MILLISECOND)
@@ -124,7 +125,9 @@ static struct kafka_finding *report_responses(struct kafka_finding_report *repor
         kafka_describe_client(report, transfers->client), subject.group != NULL ? " in group " : "",
         subject.group != NULL ? subject.group->id : "", kafka_describe_partition(report, transfers->partition),
         transfers->first_lag, transfers->last_lag);
-    finding->severity = transfers->last_lag <= transfers->first_lag ? KAFKA_FINDING_NOTE : finding->severity;
+    if (transfers->last_lag <= transfers->first_lag) {
+        finding->severity = KAFKA_FINDING_NOTE;
+    }
     return finding;
 }
 
@@ -146,7 +149,9 @@ static void observe_window(const struct kafka_finding_report *report, struct kaf
     }
     kafka_finding_observe(report, finding, "The rate is %.0f kB per round trip of %s", in_flight / 1000,
                           kafka_describe_duration(report, round_trip));
-    finding->advice = transfers->partition != NULL ? KAFKA_ADVICE_SLOW_TRANSFER_WINDOW : finding->advice;
+    if (transfers->partition != NULL) {
+        finding->advice = KAFKA_ADVICE_SLOW_TRANSFER_WINDOW;
+    }
     if (client->window.lacks_scale || broker->window.lacks_scale) {
         kafka_finding_observe(report, finding, "TCP window scaling is off: the %s lacks the option",
                               client->window.lacks_scale ? "client's SYN" : "broker's SYN-ACK");
