@@ -173,7 +173,7 @@ static bool is_forwarded(const struct client *client, const struct host *host, s
            (!client->names_topics && host->has_several_servers);
 }
 
-/* Returns whether the client showed that it has work, which it cannot have done before the capture. */
+/* Returns whether the client asked for a producer ID or a coordinator, and cannot have worked before the capture. */
 static bool has_pending_work(const struct client *client)
 {
     return client->has_work && !client->is_midstream;

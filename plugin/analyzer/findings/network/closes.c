@@ -299,7 +299,10 @@ static const struct kafka_exchange *find_oversized_request(const struct listener
 {
     const struct kafka_exchange *large = kafka_link_large_request(link);
 
-    if (large == NULL || !is_closed_promptly(link) || large->request_frame >= link->closed.effective_frame) {
+    if (link->connection == NULL || large == NULL) {
+        return NULL;
+    }
+    if (!is_closed_promptly(link) || large->request_frame >= link->closed.effective_frame) {
         return NULL;
     }
     return large->request_size > listener->max_answered ? large : NULL;

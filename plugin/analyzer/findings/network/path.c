@@ -21,7 +21,7 @@
 /* The minimum retransmission timeout of Linux. Captures merged from two hosts repeat each packet sooner. */
 #define MIN_RTO (200 * KAFKA_MILLISECOND)
 
-/* Fewer late acknowledgments can be a single hiccup rather than a queue. */
+/* Fewer late acknowledgments can be a single disturbance rather than a queue. */
 #define MIN_LATE_ACKS 3
 
 /* The connections between a client address and a broker address, or those of several such paths. */

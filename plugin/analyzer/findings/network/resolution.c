@@ -515,7 +515,7 @@ static const struct kafka_link *find_move(const struct scan *scan, const struct 
     return served->count > 0 && served->last.frame < moved->tcp->first.frame ? moved : NULL;
 }
 
-/* Returns the frame of the Metadata response that shows a broker's return, or 0 if there is none or it is absent. */
+/* Returns the frame of the Metadata response that shows a broker's return; 0 if none does or it has left again. */
 static uint32_t find_relisting(const struct kafka_hostname *name)
 {
     if (kafka_hostname_listed_since(name) == 0) {
