@@ -8,6 +8,7 @@
  */
 #include "analyzer/findings/detector.h"
 
+/* Fewer aborts, or a briefer series, can be a producer that retries after a single failure. */
 #define MIN_ABORTS   3
 #define MIN_DURATION (10000 * KAFKA_MILLISECOND)
 
@@ -43,7 +44,9 @@ static void on_message(void *state, const struct kafka_decoded *message)
         aborts->latest = ended;
         aborts->client = message->sender->client;
         aborts->count++;
-        aborts->abandoned += ended->end_frame == ended->complete_frame;
+        if (ended->end_frame == ended->complete_frame) {
+            aborts->abandoned++;
+        }
         kafka_evidence_add(&aborts->evidence, &message->info.at);
     }
 }
@@ -64,8 +67,8 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
                                   each->abandoned);
         }
         finding->count = each->count;
-        finding->severity = each->count >= MIN_HARMFUL_ABORTS || each->abandoned >= MIN_ABORTS ? KAFKA_FINDING_WARNING
-                                                                                               : KAFKA_FINDING_NOTE;
+        bool is_unintentional = each->count >= MIN_HARMFUL_ABORTS || each->abandoned >= MIN_ABORTS;
+        finding->severity = is_unintentional ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     }
 }
 

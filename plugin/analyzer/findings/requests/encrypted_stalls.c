@@ -28,24 +28,34 @@ struct stalls {
     bool is_abandoned;
 };
 
+/* Returns whether a wait is long, although the client expected a response and usually gets one promptly. */
+static bool is_stall(const struct kafka_tcp_flow *client, const struct kafka_tcp_wait *wait)
+{
+    const struct kafka_period period = {wait->start.time, wait->end.time};
+
+    if (wait->start.frame == 0 || kafka_period_length(period) < KAFKA_MIN_STALL || wait->bursts > MAX_BURSTS) {
+        return false;
+    }
+    /* Exempt a TLS handshake from MIN_RATIO, because it never waits by design. */
+    bool is_handshake = client->syn.frame != 0 && wait->start.frame == client->tcp->first_payload_frame;
+    return is_handshake || client->waits.count / MIN_RATIO >= MAX(client->waits.long_count, 1);
+}
+
 static void add_wait(struct kafka_lru *brokers, const struct kafka_link *link, const struct kafka_tcp_wait *wait,
                      bool is_abandoned)
 {
-    const struct kafka_tcp_flow *client = link->client;
     const struct kafka_period period = {wait->start.time, wait->end.time};
-    const struct kafka_tcp_waits *waits = &client->waits;
-    /* Exempt a TLS handshake from MIN_RATIO, because it never waits by design. */
-    bool is_handshake = client->syn.frame != 0 && wait->start.frame == client->tcp->first_payload_frame;
 
-    if (wait->start.frame == 0 || kafka_period_length(period) < KAFKA_MIN_STALL || wait->bursts > MAX_BURSTS ||
-        (!is_handshake && waits->count / MIN_RATIO < MAX(waits->long_count, 1))) {
+    if (!is_stall(link->client, wait)) {
         return;
     }
     struct stalls *stalls = kafka_lru_get(brokers, &(struct kafka_key){.name = link->broker.listener});
     bool overlaps = kafka_period_length(kafka_period_intersect(period, stalls->longest)) > 0;
     if (kafka_period_length(period) > kafka_period_length(stalls->longest)) {
-        stalls->silent = overlaps ? stalls->silent : 0;
-        stalls->silence = overlaps ? stalls->silence : KAFKA_NOT_SILENT;
+        if (!overlaps) {
+            stalls->silent = 0;
+            stalls->silence = KAFKA_NOT_SILENT;
+        }
         stalls->longest = period;
         stalls->link = link;
         overlaps = true;
@@ -98,10 +108,10 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
     kafka_finding_observe(report, finding,
                           "There were long waits on %s with usually prompt responses, the longest by %s",
                           kafka_describe_count(report, stalls->count, "encrypted connection"), client);
-    if (is_silent || stalls->is_abandoned) {
-        kafka_finding_observe(report, finding, "%s",
-                              is_silent ? kafka_describe_silence(stalls->silence)
-                                        : "The client then closed the connection");
+    if (is_silent) {
+        kafka_finding_observe(report, finding, "%s", kafka_describe_silence(stalls->silence));
+    } else if (stalls->is_abandoned) {
+        kafka_finding_observe(report, finding, "The client then closed the connection");
     }
     if (!is_frozen) {
         finding->advice = is_silent ? KAFKA_ADVICE_REQUEST_STALLED_SILENT : KAFKA_ADVICE_REQUEST_STALLED_ENCRYPTED;

@@ -123,11 +123,15 @@ static bool is_failed_work(int16_t api_key, int16_t code)
     return is_essential_api(api_key) && api_key != KAFKA_API_METADATA && !is_routine(code);
 }
 
+/* Returns whether another detector reports this error. */
 static bool has_own_kind(const struct kafka_decoded *message, int16_t code)
 {
-    return kafka_is_sasl_api(message->info.api_key) || code == KAFKA_ERROR_REBALANCE_IN_PROGRESS ||
-           (message->info.api_key == KAFKA_API_PRODUCE &&
-            (code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS || code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND));
+    if (kafka_is_sasl_api(message->info.api_key) || code == KAFKA_ERROR_REBALANCE_IN_PROGRESS) {
+        return true;
+    }
+    bool lacks_replicas =
+        code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS || code == KAFKA_ERROR_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+    return lacks_replicas && message->info.api_key == KAFKA_API_PRODUCE;
 }
 
 /* Returns the threshold for an error, or NULL if it merely answers a query, as TOPIC_ALREADY_EXISTS does. */
@@ -160,13 +164,26 @@ static const struct threshold *find_threshold(const struct kafka_decoded *messag
     default:
         break;
     }
-    if (!needs_action) {
-        return error->offline_replica >= 0            ? &repeated
-               : !type->is_retriable                  ? NULL
-               : error->api_key == KAFKA_API_METADATA ? &refreshed
-                                                      : &steady;
+    if (needs_action) {
+        bool is_fatal = type != NULL && !type->is_retriable;
+        return is_fatal && is_essential_api(error->api_key) ? &once : &repeated;
     }
-    return is_essential_api(error->api_key) && type != NULL && !type->is_retriable ? &once : &repeated;
+    if (error->offline_replica >= 0) {
+        return &repeated;
+    }
+    if (!type->is_retriable) {
+        return NULL;
+    }
+    return error->api_key == KAFKA_API_METADATA ? &refreshed : &steady;
+}
+
+/* Counts a response in a run. A frame counts once, however many errors it has. */
+static void extend_run(struct run *run, const struct kafka_frame_time *at)
+{
+    if (run->last.frame != at->frame) {
+        run->count++;
+    }
+    run->last = *at;
 }
 
 /* Adds an error to the run under `key`, and returns the run. If the key has a client, its success ends the run. */
@@ -176,13 +193,17 @@ static struct run track_run(const struct state *state, struct kafka_key key, con
     int16_t api_key = response->exchange->api_key;
     struct run *run = kafka_lru_get(state->runs, &key);
     int64_t pause = run->count > 0 ? kafka_time_between(&run->last.time, &response->at.time) : INT64_MAX;
-    if (pause > input->threshold->max_pause_ms * KAFKA_MILLISECOND || (key.client != NULL && input->follows_success)) {
-        *run = (struct run){.start = response->at,
-                            .episodes = pause <= repeated.max_pause_ms * KAFKA_MILLISECOND ? run->episodes : 0};
+    bool has_paused = pause > input->threshold->max_pause_ms * KAFKA_MILLISECOND;
+    bool has_succeeded = key.client != NULL && input->follows_success;
+
+    if (has_paused || has_succeeded) {
+        bool keeps_episodes = pause <= repeated.max_pause_ms * KAFKA_MILLISECOND;
+        *run = (struct run){.start = response->at, .episodes = keeps_episodes ? run->episodes : 0};
     }
-    run->episodes += pause >= MIN_EPISODE_PAUSE && is_failed_work(api_key, input->code);
-    run->count += run->last.frame != response->at.frame;
-    run->last = response->at;
+    if (pause >= MIN_EPISODE_PAUSE && is_failed_work(api_key, input->code)) {
+        run->episodes++;
+    }
+    extend_run(run, &response->at);
     return *run;
 }
 
@@ -217,20 +238,22 @@ static void process(void *context, const void *data)
     struct kafka_key own = key;
     own.client = is_by_partition || ends_at_success ? response->client : NULL;
     const struct run whole = track_run(state, own, input);
-    const struct run run = is_by_partition ? track_run(state,
-                                                       (struct kafka_key){.partition = response->partition,
-                                                                          .name = key.name,
-                                                                          .is_transactional = key.is_transactional,
-                                                                          .api_key = api_key,
-                                                                          .error = key.error},
-                                                       input)
-                                           : whole;
+    struct run run = whole;
+    if (is_by_partition) {
+        const struct kafka_key partition_key = {.partition = response->partition,
+                                                .name = key.name,
+                                                .is_transactional = key.is_transactional,
+                                                .api_key = api_key,
+                                                .error = key.error};
+        run = track_run(state, partition_key, input);
+    }
     struct series *series = kafka_lru_get(state->series, &key);
     struct kafka_tally *tally = &series->tally;
     bool has_ended =
         (ends_at_success && input->follows_success) ||
         kafka_time_between(&tally->evidence.last.time, &response->at.time) > repeated.max_pause_ms * KAFKA_MILLISECOND;
-    if (tally->count == 0 || (has_ended && !series->is_persistent && series->episodes < MIN_EPISODES)) {
+    bool is_reportable = series->is_persistent || series->episodes >= MIN_EPISODES;
+    if (tally->count == 0 || (has_ended && !is_reportable)) {
         *series = (struct series){.api_key = api_key, .code = input->code, .quote = series->quote};
     }
     kafka_tally_add(tally, response);
@@ -238,7 +261,9 @@ static void process(void *context, const void *data)
     if (key.error != 0 || tally->count == 1 || series->explanation.kind == KAFKA_EXPLAINED_FENCED) {
         series->explanation = input->explanation;
     }
-    series->quote = series->quote != NULL ? series->quote : input->quote;
+    if (series->quote == NULL) {
+        series->quote = input->quote;
+    }
     series->size = MAX(series->size, response->exchange->request_size);
     series->has_other_errors |= series->api_key != api_key || series->code != input->code;
     series->episodes = MAX(series->episodes, run.episodes);
@@ -272,11 +297,16 @@ static uint32_t *get_cluster_size(const struct state *state, const struct kafka_
 static void add_defects(const struct state *state, const struct kafka_decoded *request,
                         const struct kafka_record_set *set, struct kafka_record_defects found)
 {
-    if (found.corruption != NULL || found.rejection != NULL) {
-        struct kafka_record_defects *defects = kafka_lru_get(
-            state->defects, &(struct kafka_key){.partition = set->partition, .object = request->exchange});
-        defects->corruption = defects->corruption != NULL ? defects->corruption : found.corruption;
-        defects->rejection = defects->rejection != NULL ? defects->rejection : found.rejection;
+    if (found.corruption == NULL && found.rejection == NULL) {
+        return;
+    }
+    struct kafka_record_defects *defects =
+        kafka_lru_get(state->defects, &(struct kafka_key){.partition = set->partition, .object = request->exchange});
+    if (defects->corruption == NULL) {
+        defects->corruption = found.corruption;
+    }
+    if (defects->rejection == NULL) {
+        defects->rejection = found.rejection;
     }
 }
 
@@ -314,8 +344,7 @@ static void track_failure(const struct state *state, struct kafka_key key, const
         kafka_time_between(&run->last.time, &now->time) > unresolved.max_pause_ms * KAFKA_MILLISECOND) {
         *run = (struct run){.start = *now};
     }
-    run->count += run->last.frame != now->frame;
-    run->last = *now;
+    extend_run(run, now);
     failure->latest = *input;
 }
 
@@ -323,7 +352,9 @@ static void clear_failure(const struct state *state, struct kafka_key key, uint3
 {
     struct failure *failure = kafka_lru_find(state->failures, &key);
 
-    kafka_lru_remove(state->failures, failure != NULL && failure->run.last.frame != frame ? failure : NULL);
+    if (failure != NULL && failure->run.last.frame != frame) {
+        kafka_lru_remove(state->failures, failure);
+    }
     key.topic = kafka_topic_predecessor(kafka_topic_resolve(key.topic));
     if (key.topic != NULL) {
         kafka_lru_remove(state->failures, kafka_lru_find(state->failures, &key));
@@ -370,8 +401,9 @@ static void on_error(void *context, const struct kafka_decoded *message, const s
     kafka_backlog_add(state->backlog, &input);
     const struct kafka_error *type = kafka_error_find(error->code);
     /* Track retriable errors until a success. For a whole topic, only Metadata shows that success. */
-    if (type != NULL && type->is_retriable &&
-        (partition->topic == NULL || partition->index >= 0 || message->info.api_key == KAFKA_API_METADATA)) {
+    bool is_retriable = type != NULL && type->is_retriable;
+    bool is_whole_topic = partition->topic != NULL && partition->index < 0;
+    if (is_retriable && (!is_whole_topic || message->info.api_key == KAFKA_API_METADATA)) {
         track_failure(state, failure_key(message, partition), &input);
     }
     activity->error_frame = message->info.at.frame;
@@ -422,7 +454,9 @@ static void on_message(void *context, const struct kafka_decoded *message)
         if (contents->result != KAFKA_WALK_COMPLETE) {
             activity->truncated_frame = message->info.at.frame;
         }
-        activity->first_success = activity->first_success.frame != 0 ? activity->first_success : activity->success;
+        if (activity->first_success.frame == 0) {
+            activity->first_success = activity->success;
+        }
     }
 }
 
@@ -433,52 +467,100 @@ static void on_message(void *context, const struct kafka_decoded *message)
 static const struct activity *find_unaffected_producer(const struct state *state, const struct series *series)
 {
     const struct kafka_tally *tally = &series->tally;
+
+    if (series->api_key != KAFKA_API_METADATA || !is_missing_topic(series->code) || tally->has_other_clients) {
+        return NULL;
+    }
     const struct activity *writes =
         kafka_lru_find(state->activities, &(struct kafka_key){.client = tally->client, .api_key = KAFKA_API_PRODUCE});
+    if (writes == NULL || writes->has_lost_topic || writes->success.frame == 0) {
+        return NULL;
+    }
+    int64_t time_without_write = kafka_time_between(&writes->success.time, &tally->evidence.last.time);
+    return time_without_write < steady.max_pause_ms * KAFKA_MILLISECOND ? writes : NULL;
+}
 
-    return series->api_key == KAFKA_API_METADATA && is_missing_topic(series->code) && !tally->has_other_clients &&
-                   writes != NULL && !writes->has_lost_topic && writes->success.frame != 0 &&
-                   kafka_time_between(&writes->success.time, &tally->evidence.last.time) <
-                       steady.max_pause_ms * KAFKA_MILLISECOND
-               ? writes
-               : NULL;
+static const char *describe_error(const struct kafka_finding_report *report, int16_t code)
+{
+    const struct kafka_error *type = kafka_error_find(code);
+
+    return type != NULL ? type->name : wmem_strdup_printf(report->scope, "error %d", code);
+}
+
+/* Describes the topic of a series, or its partition if it has only one. The series must have a topic. */
+static const char *describe_partitions(const struct kafka_finding_report *report, const struct series *series)
+{
+    const struct kafka_topic *topic = kafka_lru_key(series)->topic;
+
+    return kafka_describe_partition(
+        report, kafka_partition_get(report->history->model->topics, topic, series->tally.partition));
+}
+
+/* Names what the requests were for: a group or transactional ID, or else a topic, or else the client. */
+static const char *name_subject(const struct kafka_finding_report *report, const struct series *series)
+{
+    const struct kafka_key *key = kafka_lru_key(series);
+
+    if (key->name != NULL) {
+        return wmem_strdup_printf(report->scope, "%s %s", key->is_transactional ? "transactional ID" : "group",
+                                  key->name);
+    }
+    if (key->topic != NULL) {
+        return describe_partitions(report, series);
+    }
+    return kafka_name_client(series->tally.client);
+}
+
+/* Adds the finding for a series, with its kind and title. */
+static struct kafka_finding *add_finding(struct kafka_finding_report *report, const struct series *series)
+{
+    const struct kafka_tally *tally = &series->tally;
+    const struct kafka_key *key = kafka_lru_key(series);
+    enum kafka_explanation_kind cause = series->explanation.kind;
+    const char *subject = name_subject(report, series);
+
+    if (cause == KAFKA_EXPLAINED_OFFLINE_BROKER || cause == KAFKA_EXPLAINED_OFFLINE_DISK) {
+        return kafka_finding_add(report, KAFKA_FINDING_PARTITION_OFFLINE, key, &tally->evidence,
+                                 tally->partition < 0 ? "Several partitions of %s have no leader" : "%s has no leader",
+                                 subject);
+    }
+    const char *requests = "Requests";
+    if (!series->has_other_errors) {
+        requests = wmem_strdup_printf(report->scope, "%s requests", kafka_api_find(series->api_key)->name);
+    }
+    return kafka_finding_add(report, KAFKA_FINDING_PERSISTENT_ERROR, key, &tally->evidence, "%s for %s failed with %s",
+                             requests, subject, describe_error(report, series->code));
+}
+
+/* Adds a sentence such as "5 requests from billing to broker 1 got this error", with what the title omits. */
+static void observe_requests(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                             const struct series *series)
+{
+    const struct kafka_tally *tally = &series->tally;
+    const struct kafka_key *key = kafka_lru_key(series);
+    wmem_strbuf_t *text = wmem_strbuf_new(report->scope, kafka_describe_count(report, tally->count, "request"));
+
+    wmem_strbuf_append_printf(text, " from %s", kafka_tally_clients(report, tally));
+    if (tally->broker != NULL) {
+        wmem_strbuf_append_printf(text, " to %s", kafka_describe_broker(report, tally->broker));
+    }
+    if (key->name != NULL && key->topic != NULL) {
+        wmem_strbuf_append_printf(text, " for %s", describe_partitions(report, series));
+    }
+    const char *error =
+        finding->kind == KAFKA_FINDING_PARTITION_OFFLINE ? describe_error(report, series->code) : "this error";
+    kafka_finding_observe(report, finding, "%s got %s%s", wmem_strbuf_get_str(text), error,
+                          series->has_other_errors ? " or a similar one" : "");
 }
 
 static struct kafka_finding *report_series(struct kafka_finding_report *report, const struct series *series)
 {
     const struct kafka_tally *tally = &series->tally;
     const struct kafka_key *key = kafka_lru_key(series);
-    const struct kafka_error *type = kafka_error_find(series->code);
     const struct kafka_identity *sender = tally->exchange->identity;
-    enum kafka_explanation_kind cause = series->explanation.kind;
-    const char *error = type != NULL ? type->name : wmem_strdup_printf(report->scope, "error %d", series->code);
-    const char *owner = key->name != NULL
-                            ? wmem_strdup_printf(report->scope, "%s %s",
-                                                 key->is_transactional ? "transactional ID" : "group", key->name)
-                            : NULL;
-    const char *where = key->topic != NULL
-                            ? kafka_describe_partition(report, kafka_partition_get(report->history->model->topics,
-                                                                                   key->topic, tally->partition))
-                            : NULL;
-    const char *subject = owner != NULL ? owner : where != NULL ? where : kafka_name_client(tally->client);
-    const char *api = series->has_other_errors
-                          ? "Requests"
-                          : wmem_strdup_printf(report->scope, "%s requests", kafka_api_find(series->api_key)->name);
-    struct kafka_finding *finding =
-        cause == KAFKA_EXPLAINED_OFFLINE_BROKER || cause == KAFKA_EXPLAINED_OFFLINE_DISK
-            ? kafka_finding_add(report, KAFKA_FINDING_PARTITION_OFFLINE, key, &tally->evidence,
-                                tally->partition < 0 ? "Several partitions of %s have no leader" : "%s has no leader",
-                                subject)
-            : kafka_finding_add(report, KAFKA_FINDING_PERSISTENT_ERROR, key, &tally->evidence,
-                                "%s for %s failed with %s", api, subject, error);
+    struct kafka_finding *finding = add_finding(report, series);
 
-    kafka_finding_observe(report, finding, "%s from %s%s%s%s%s got %s%s",
-                          kafka_describe_count(report, tally->count, "request"), kafka_tally_clients(report, tally),
-                          tally->broker != NULL ? " to " : "",
-                          tally->broker != NULL ? kafka_describe_broker(report, tally->broker) : "",
-                          owner != NULL && where != NULL ? " for " : "", owner != NULL && where != NULL ? where : "",
-                          finding->kind == KAFKA_FINDING_PARTITION_OFFLINE ? error : "this error",
-                          series->has_other_errors ? " or a similar one" : "");
+    observe_requests(report, finding, series);
     kafka_tally_describe(report, tally, finding);
     finding->error = series->code;
     finding->group = key->is_transactional ? NULL : key->name;
@@ -493,26 +575,45 @@ static struct kafka_finding *report_series(struct kafka_finding_report *report, 
     return finding;
 }
 
+/* Returns whether the failed work has moved to another broker. `brokers` is the set of the IDs in the capture. */
+static bool has_moved(const struct state *state, const struct failure *failure, const struct kafka_lru *brokers)
+{
+    const struct kafka_occurrence *last = &failure->latest.response;
+    int16_t api_key = last->exchange->api_key;
+
+    if (failure->latest.code == KAFKA_ERROR_NOT_COORDINATOR) {
+        const struct kafka_key key = {.client = last->client, .api_key = KAFKA_API_FIND_COORDINATOR};
+        const struct activity *lookup = kafka_lru_find(state->activities, &key);
+        return lookup != NULL && lookup->success.frame > last->at.frame;
+    }
+    if (api_key != KAFKA_API_PRODUCE && api_key != KAFKA_API_FETCH) {
+        return false;
+    }
+    /* Count only a leader whose traffic the capture lacks. */
+    int32_t leader = kafka_partition_leadership(last->partition)->leader;
+    return leader >= 0 && kafka_lru_find(brokers, &(struct kafka_key){.number = leader}) == NULL;
+}
+
 /* Returns whether the client may have succeeded unseen. `brokers` is the set of the IDs in the capture. */
 static bool may_have_recovered(const struct state *state, const struct kafka_finding_report *report,
                                const struct failure *failure, const struct kafka_lru *brokers)
 {
     const struct kafka_occurrence *last = &failure->latest.response;
     int16_t api_key = last->exchange->api_key;
-    struct kafka_key key = {.client = last->client, .api_key = api_key};
-    const struct activity *work = kafka_lru_find(state->activities, &key);
-    key.api_key = KAFKA_API_FIND_COORDINATOR;
-    const struct activity *lookup = kafka_lru_find(state->activities, &key);
-    const struct kafka_group *group = kafka_client_group(last->client); /* a rebalance may hand the partition over */
-    int32_t leader = kafka_partition_leadership(last->partition)->leader;
-    bool has_moved = failure->latest.code == KAFKA_ERROR_NOT_COORDINATOR
-                         ? lookup != NULL && lookup->success.frame > last->at.frame
-                         : (api_key == KAFKA_API_PRODUCE || api_key == KAFKA_API_FETCH) && leader >= 0 &&
-                               kafka_lru_find(brokers, &(struct kafka_key){.number = leader}) == NULL;
+    const struct activity *work =
+        kafka_lru_find(state->activities, &(struct kafka_key){.client = last->client, .api_key = api_key});
+    const struct kafka_group *group = kafka_client_group(last->client);
 
-    return (work != NULL && work->truncated_frame > failure->run.start.frame) ||
-           (api_key == KAFKA_API_FETCH && group != NULL && group->changed.frame > last->at.frame) ||
-           (has_moved && kafka_time_between(&last->at.time, &report->history->tcp->last_time) >= MIN_EPISODE_PAUSE);
+    /* A truncated response may hide a success. */
+    if (work != NULL && work->truncated_frame > failure->run.start.frame) {
+        return true;
+    }
+    /* A rebalance may have handed the partition to another consumer. */
+    if (api_key == KAFKA_API_FETCH && group != NULL && group->changed.frame > last->at.frame) {
+        return true;
+    }
+    int64_t time_since_error = kafka_time_between(&last->at.time, &report->history->tcp->last_time);
+    return has_moved(state, failure, brokers) && time_since_error >= MIN_EPISODE_PAUSE;
 }
 
 /* Maps the key of a series to one of its failures that no success followed. */
@@ -537,6 +638,22 @@ static struct kafka_lru *find_unresolved(const struct state *state, const struct
     return found;
 }
 
+/* Adds a sentence about a failure that no success followed. It names the client and partition if they may differ. */
+static void observe_unresolved(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                               const struct series *series, const struct kafka_occurrence *failure)
+{
+    if (!series->tally.has_other_clients && series->tally.partition == failure->partition->index) {
+        kafka_finding_observe(report, finding, "No success followed");
+    } else if (failure->partition->topic == NULL) {
+        kafka_finding_observe(report, finding, "No success followed for %s",
+                              kafka_describe_client(report, failure->client));
+    } else {
+        kafka_finding_observe(report, finding, "No success followed for %s on %s",
+                              kafka_describe_client(report, failure->client),
+                              kafka_describe_partition(report, failure->partition));
+    }
+}
+
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
@@ -558,14 +675,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         } else if (failure != NULL && find_unaffected_producer(state, series) == NULL) {
             struct kafka_finding *finding = report_series(report, series);
             finding->severity = KAFKA_FINDING_WARNING;
-            if (series->tally.has_other_clients || series->tally.partition != failure->partition->index) {
-                kafka_finding_observe(
-                    report, finding, "No success followed for %s%s%s", kafka_describe_client(report, failure->client),
-                    failure->partition->topic != NULL ? " on " : "",
-                    failure->partition->topic != NULL ? kafka_describe_partition(report, failure->partition) : "");
-            } else {
-                kafka_finding_observe(report, finding, "No success followed");
-            }
+            observe_unresolved(report, finding, series, failure);
         } else if (series->episodes >= MIN_EPISODES) {
             struct kafka_finding *finding = report_series(report, series);
             finding->severity = KAFKA_FINDING_NOTE;

@@ -133,8 +133,16 @@ static bool is_series(const struct stalls *stalls)
 
 static bool is_reportable(const struct stalls *stalls, enum cause cause)
 {
-    return stalls->longest >= (stalls->has_follower_stopped ? HARMFUL_DELAY : KAFKA_MIN_STALL) ||
-           stalls->timed_out > 0 || (is_series(stalls) && (cause != LONG_POLL || stalls->has_writes));
+    int64_t min_delay = stalls->has_follower_stopped ? HARMFUL_DELAY : KAFKA_MIN_STALL;
+
+    if (stalls->longest >= min_delay || stalls->timed_out > 0) {
+        return true;
+    }
+    /* Short waits behind a long poll matter only for writes. */
+    if (cause == LONG_POLL && !stalls->has_writes) {
+        return false;
+    }
+    return is_series(stalls);
 }
 
 static struct kafka_key make_key(const struct request_wait *wait, enum cause cause)
@@ -147,6 +155,21 @@ static struct kafka_key make_key(const struct request_wait *wait, enum cause cau
         key.name = wait->connection->broker.known.listener;
     }
     return key;
+}
+
+/* Returns whether a request stalled until the client abandoned it, or until the timeout of a write expired. */
+static bool has_timed_out(const struct request_wait *wait)
+{
+    const struct kafka_exchange *exchange = wait->exchange;
+
+    if (wait->delay < KAFKA_MIN_STALL) {
+        return false;
+    }
+    if (wait->is_abandoned) {
+        return true;
+    }
+    return exchange->api_key == KAFKA_API_PRODUCE && exchange->timeout_ms > 0 &&
+           wait->delay > exchange->timeout_ms * KAFKA_MILLISECOND;
 }
 
 static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *key, const struct request_wait *wait)
@@ -183,11 +206,15 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
     }
     stalls->has_writes |= is_write;
     stalls->has_partial |= exchange->partial_response != NULL;
-    stalls->unanswered +=
-        (exchange->response_frame == 0 || exchange->partial_response != NULL) && key->category != LONG_POLL;
-    stalls->timed_out += wait->delay >= KAFKA_MIN_STALL && key->category != LONG_POLL &&
-                         (wait->is_abandoned || (is_write && exchange->timeout_ms > 0 &&
-                                                 wait->delay > exchange->timeout_ms * KAFKA_MILLISECOND));
+    if (key->category == LONG_POLL) {
+        return stalls;
+    }
+    if (exchange->response_frame == 0 || exchange->partial_response != NULL) {
+        stalls->unanswered++;
+    }
+    if (has_timed_out(wait)) {
+        stalls->timed_out++;
+    }
     return stalls;
 }
 
@@ -235,9 +262,12 @@ static struct kafka_key classify(const struct request_wait *wait)
     enum kafka_silence_kind silence =
         kafka_tcp_find_silence(kafka_tcp_server_source(kafka_tcp_peer(tcp->client)),
                                (struct kafka_period){wait->exchange->request_time, wait->end.time});
+    if (silence == KAFKA_NOT_SILENT) {
+        return make_key(wait, UNKNOWN);
+    }
     /* Blame the process if the response was due at once. The path is unlikely to fail just after the request's ACK. */
     bool is_frozen = silence == KAFKA_SILENT_PROCESS || find_allowance(wait->exchange) == 0;
-    return make_key(wait, silence == KAFKA_NOT_SILENT ? UNKNOWN : is_frozen ? FROZEN : SILENT);
+    return make_key(wait, is_frozen ? FROZEN : SILENT);
 }
 
 /* Returns the nanoseconds of a request's `period` in which earlier requests or a quota let the broker wait. */
@@ -297,7 +327,9 @@ static void track_response(const struct state *state, const struct kafka_decoded
     int64_t throttle = CLAMP(response->throttle_time, 0, INT32_MAX) * KAFKA_MILLISECOND;
     int64_t handling = elapsed - times.queued - times.transfer;
     bool follows_gap = exchange->follows_gap || kafka_has_drops_since(exchange, message->connection);
-    int64_t own = (follows_gap ? handling : MIN(handling, MAX(find_allowance(exchange), throttle))) + times.transfer;
+    /* Excuse all of the handling time if the capture has a gap, which may hide the reason for it. */
+    int64_t expected = follows_gap ? handling : MIN(handling, MAX(find_allowance(exchange), throttle));
+    int64_t own = expected + times.transfer;
     int64_t queued = find_allowed(connection, (struct kafka_period){exchange->request_time, response->last});
     struct request_wait wait = {message->connection, exchange, message->info.at, elapsed - own - queued, false};
 
@@ -359,31 +391,53 @@ static void on_message(void *context, const struct kafka_decoded *message)
     }
 }
 
+/* Returns whether the capture shows reliably that a known request has no complete response. */
+static bool lacks_response(const struct kafka_exchange *request, const struct kafka_connection *connection)
+{
+    if (request->identity == NULL || request->may_be_misframed || kafka_has_drops_since(request, connection)) {
+        return false;
+    }
+    bool is_answered = request->response_frame != 0 && request->partial_response == NULL;
+    return !is_answered && kafka_api_find(request->api_key) != NULL && kafka_unanswered_age(request, connection) >= 0;
+}
+
+/* Returns whether a request may be queued behind a long poll or a join from before the capture. */
+static bool may_be_queued(const struct kafka_exchange *request, const struct kafka_connection *connection)
+{
+    return request->follows_unseen && connection->response_frame == 0 && request->api_key != KAFKA_API_FETCH &&
+           request->api_key != KAFKA_API_PRODUCE;
+}
+
+/* Returns whether later data from the broker may be the response. It is not if the broker stopped midway. */
+static bool may_have_responded(const struct kafka_exchange *request, const struct kafka_connection *connection)
+{
+    const struct kafka_tcp_flow *client = connection->tcp->client;
+    const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
+    const struct kafka_period silence = {broker->last_payload.time, kafka_tcp_observed_until(client)};
+    bool has_sent_data = broker->last_payload.frame > MAX(request->request_frame, connection->response_frame);
+    bool has_stopped_midway = request->partial_response != NULL && kafka_tcp_is_complete(broker) &&
+                              client->window.zero_since.frame == 0 && kafka_period_length(silence) >= KAFKA_MIN_STALL;
+
+    return has_sent_data && !has_stopped_midway;
+}
+
 /* Returns the oldest request that the broker has received but not answered, or NULL. */
 static const struct kafka_exchange *find_unanswered(const struct kafka_connection *connection)
 {
     const struct kafka_exchange *oldest = kafka_find_oldest_unanswered(connection);
+    const struct kafka_tcp_flow *client = connection->tcp->client;
 
-    if (oldest == NULL || oldest->identity == NULL || oldest->may_be_misframed ||
-        kafka_has_drops_since(oldest, connection) ||
-        (oldest->response_frame != 0 && oldest->partial_response == NULL) || kafka_api_find(oldest->api_key) == NULL ||
-        kafka_unanswered_age(oldest, connection) < 0) {
+    if (oldest == NULL || !lacks_response(oldest, connection)) {
         return NULL;
     }
-    /* Skip a request that may be queued behind a long poll or a join from before the capture. */
-    bool may_be_queued = oldest->follows_unseen && connection->response_frame == 0 &&
-                         oldest->api_key != KAFKA_API_FETCH && oldest->api_key != KAFKA_API_PRODUCE;
-    /* Treat later data from the broker as the response, unless the capture shows that the broker stopped midway. */
-    const struct kafka_tcp_flow *client = connection->tcp->client;
-    const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
-    const struct kafka_period silence = {broker->last_payload.time, kafka_tcp_observed_until(client)};
-    bool has_stopped = oldest->partial_response != NULL && kafka_tcp_is_complete(broker) &&
-                       client->window.zero_since.frame == 0 && kafka_period_length(silence) >= KAFKA_MIN_STALL;
-    bool has_sent = broker->last_payload.frame > MAX(oldest->request_frame, connection->response_frame) && !has_stopped;
+    if (may_be_queued(oldest, connection) || may_have_responded(oldest, connection)) {
+        return NULL;
+    }
     /* Skip a request that the client is still sending, unless the broker has stopped reading. */
-    bool is_sending = kafka_unfinished_request(connection) == oldest && broker->window.zero_since.frame == 0;
-    return !may_be_queued && !has_sent && !is_sending && kafka_tcp_is_delivered(client, oldest->request_frame) ? oldest
-                                                                                                               : NULL;
+    if (kafka_unfinished_request(connection) == oldest && kafka_tcp_peer(client)->window.zero_since.frame == 0) {
+        return NULL;
+    }
+    return kafka_tcp_is_delivered(client, oldest->request_frame) ? oldest : NULL;
 }
 
 enum abandonment { AT_SAME_AGE, DURING_RESPONSE };
@@ -462,7 +516,10 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
         /* Suspect the capture if the client fell silent too. Drops, merging or a missed close leave requests open. */
         bool may_be_missed = (kafka_drops_frame(&tcp->all->drops) != 0 || find_allowance(exchange) > 0) &&
                              kafka_time_between(&period.start, &tcp->client->last.time) < MIN_DELAY;
-        add_wait(stalls, &key, &wait)->maybe_missed += close.frame == 0 && may_be_missed;
+        struct stalls *added = add_wait(stalls, &key, &wait);
+        if (close.frame == 0 && may_be_missed) {
+            added->maybe_missed++;
+        }
     } else if (close.by_client && age >= MIN_DELAY) {
         add_timeout(timeouts, &wait, age);
     }
@@ -490,7 +547,9 @@ static void report_timeouts(struct kafka_finding_report *report, const struct ti
         bool may_have_exited = exchange->api_key == KAFKA_API_FETCH && !exchange->is_first_of_version &&
                                exchange->identity->client->last_delivery.frame > tally->evidence.first.frame;
         kafka_finding_observe(report, finding, "It had allowed the broker to wait longer");
-        finding->severity = may_have_exited ? KAFKA_FINDING_NOTE : finding->severity;
+        if (may_have_exited) {
+            finding->severity = KAFKA_FINDING_NOTE;
+        }
         finding->advice = KAFKA_ADVICE_REQUEST_STALLED_TIMEOUT;
     }
     kafka_tally_describe(report, tally, finding);
@@ -505,9 +564,10 @@ static enum kafka_advice_id find_advice(const struct stalls *stalls, enum cause 
         [NETWORK] = KAFKA_ADVICE_REQUEST_STALLED_NETWORK, [LONG_POLL] = KAFKA_ADVICE_REQUEST_STALLED_LONG_POLL,
     };
 
-    return cause == UNKNOWN && !stalls->has_other_apis && stalls->worst->api_key == KAFKA_API_API_VERSIONS
-               ? KAFKA_ADVICE_REQUEST_STALLED_NEW_CONNECTIONS
-               : by_cause[cause];
+    if (cause == UNKNOWN && !stalls->has_other_apis && stalls->worst->api_key == KAFKA_API_API_VERSIONS) {
+        return KAFKA_ADVICE_REQUEST_STALLED_NEW_CONNECTIONS;
+    }
+    return by_cause[cause];
 }
 
 static enum kafka_finding_severity find_severity(const struct stalls *stalls, enum cause cause)
@@ -555,22 +615,35 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
                              tally->count == 1 ? "was" : "were up to", longest);
 }
 
+/* Adds a sentence with the API, topic, client and broker of the slowest request. */
+static void observe_worst(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                          const struct stalls *stalls)
+{
+    const struct kafka_topic *topic = stalls->worst->topic;
+    const char *request = kafka_api_find(stalls->worst->api_key)->name;
+    const char *subject = "The slowest";
+
+    if (kafka_lru_key(stalls)->category == FROZEN) {
+        subject = "One delayed request";
+    } else if (stalls->tally.count == 1) {
+        subject = "It";
+    }
+    if (topic != NULL) {
+        request = wmem_strdup_printf(report->scope, "%s for %s", request, kafka_describe_topic(report, topic));
+    }
+    kafka_finding_observe(report, finding, "%s was %s from %s to %s", subject, request,
+                          kafka_describe_client(report, stalls->tally.client),
+                          kafka_describe_broker(report, stalls->worst_broker));
+}
+
 static void report_stalls(struct kafka_finding_report *report, const struct stalls *stalls)
 {
     const struct kafka_key *key = kafka_lru_key(stalls);
     const struct kafka_tally *tally = &stalls->tally;
-    const struct kafka_topic *topic = stalls->worst->topic;
     enum cause cause = key->category;
     struct kafka_finding *finding = add_finding(report, stalls);
 
-    kafka_finding_observe(report, finding, "%s was %s%s%s from %s to %s",
-                          cause == FROZEN     ? "One delayed request"
-                          : tally->count == 1 ? "It"
-                                              : "The slowest",
-                          kafka_api_find(stalls->worst->api_key)->name, topic != NULL ? " for " : "",
-                          topic != NULL ? kafka_describe_topic(report, topic) : "",
-                          kafka_describe_client(report, tally->client),
-                          kafka_describe_broker(report, stalls->worst_broker));
+    observe_worst(report, finding, stalls);
     if (stalls->unanswered > 0) {
         kafka_finding_observe(report, finding, "%s got no %sresponse",
                               tally->count == 1 ? "It" : kafka_describe_count(report, stalls->unanswered, "request"),
@@ -590,9 +663,14 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
         kafka_finding_observe(report, finding, "The capture has no later packet from the client either");
     }
     kafka_tally_describe(report, tally, finding);
-    finding->broker = cause == FOLLOWER ? (int32_t)key->number : finding->broker;
-    finding->address = cause != FOLLOWER ? kafka_broker_of(report->history->model, tally->broker).host : NULL;
-    finding->delay = cause != LONG_POLL ? stalls->longest : -1;
+    if (cause == FOLLOWER) {
+        finding->broker = (int32_t)key->number;
+    } else {
+        finding->address = kafka_broker_of(report->history->model, tally->broker).host;
+    }
+    if (cause != LONG_POLL) {
+        finding->delay = stalls->longest;
+    }
     finding->severity = find_severity(stalls, cause);
     finding->advice = find_advice(stalls, cause);
 }

@@ -62,8 +62,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
                               kafka_describe_count(report, tally->count, "response"),
                               kafka_tally_clients(report, tally), kafka_api_find(client->api_key)->name);
         kafka_tally_describe(report, tally, finding);
-        finding->severity =
-            client->max_ms < KAFKA_MIN_STALL / KAFKA_MILLISECOND ? KAFKA_FINDING_NOTE : finding->severity;
+        if (client->max_ms < KAFKA_MIN_STALL / KAFKA_MILLISECOND) {
+            finding->severity = KAFKA_FINDING_NOTE;
+        }
     }
 }
 

@@ -134,23 +134,36 @@ static void add_batch(struct kafka_lru *all, const struct kafka_decoded *message
     kafka_tally_add(&series->tally, &occurrence);
 }
 
+/* Returns whether the message's API version does not allow the record format or the codec of an entry. */
+static bool has_wrong_format(const struct kafka_decoded *message, const struct kafka_record_set_entry *entry)
+{
+    const struct kafka_record_rules *rules = kafka_record_rules_find(message->info.api_key, message->info.body.version);
+    int8_t magic = (int8_t)(entry->kind == KAFKA_ENTRY_BATCH ? entry->batch.magic : entry->legacy_record.magic);
+
+    if (rules == NULL) {
+        return false;
+    }
+    if (magic > rules->max_magic) {
+        return true;
+    }
+    if (message->info.is_request && magic < rules->min_magic) {
+        return true;
+    }
+    return !rules->may_have_zstd && kafka_attributes_codec(kafka_entry_attributes(entry)) == KAFKA_CODEC_ZSTD;
+}
+
 static void on_entry_end(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     const struct kafka_record_set_entry *entry = &entries->entry;
-    bool is_request = message->info.is_request;
 
     if (entries->result != KAFKA_READ_OK || !kafka_entry_has_header(entry)) {
         return;
     }
-    const struct kafka_record_rules *rules = kafka_record_rules_find(message->info.api_key, message->info.body.version);
-    int8_t magic = (int8_t)(entry->kind == KAFKA_ENTRY_BATCH ? entry->batch.magic : entry->legacy_record.magic);
-    if (rules != NULL &&
-        (magic > rules->max_magic || (is_request && magic < rules->min_magic) ||
-         (!rules->may_have_zstd && kafka_attributes_codec(kafka_entry_attributes(entry)) == KAFKA_CODEC_ZSTD))) {
+    if (has_wrong_format(message, entry)) {
         add_batch(state, message, entries, WRONG_FORMAT);
     }
-    if (entry->kind == KAFKA_ENTRY_BATCH &&
-        (kafka_batch_check_header(&entry->batch) & (INVALID_ANYWHERE | (is_request ? INVALID_IN_PRODUCE : 0U))) != 0) {
+    unsigned invalid = message->info.is_request ? INVALID_ANYWHERE | INVALID_IN_PRODUCE : INVALID_ANYWHERE;
+    if (entry->kind == KAFKA_ENTRY_BATCH && (kafka_batch_check_header(&entry->batch) & invalid) != 0) {
         add_batch(state, message, entries, INVALID_HEADER);
     }
 }
@@ -253,9 +266,11 @@ static void report_series(struct kafka_finding_report *report, const struct seri
     if (key->api_key >= 0) {
         noun = wmem_strdup_printf(report->scope, "%s %s", kafka_api_find(key->api_key)->name, noun);
     }
+    const char *sender = by_client ? clients : broker;
+    const char *receiver = by_client ? broker : clients;
+    const char *predicate = tally->count > 1 && several != NULL ? several : descriptions[key->category].one;
     kafka_finding_observe(report, finding, "%s from %s to %s %s", kafka_describe_count(report, tally->count, noun),
-                          by_client ? clients : broker, by_client ? broker : clients,
-                          tally->count > 1 && several != NULL ? several : descriptions[key->category].one);
+                          sender, receiver, predicate);
     describe_cause(report, finding, series);
     describe_effects(report, finding, series, by_client);
     kafka_tally_describe(report, tally, finding);
