@@ -52,6 +52,29 @@ static bool is_current(const struct claim *claim, const struct kafka_frame_time 
     return age >= 0 && age <= MAX_AGE && (closed.frame == 0 || closed.by_client);
 }
 
+/* Records that `claim` contradicts `previous`, the claim to the same listener that the client's host had before. */
+static void add_mismatch(const struct clusters *clusters, const struct claim *previous, const struct claim *claim,
+                         const struct kafka_advertised *listener, const struct kafka_client *client)
+{
+    bool is_first = g_strcmp0(claim->cluster_id, previous->cluster_id) < 0;
+    const struct kafka_key pair = {.name = is_first ? claim->cluster_id : previous->cluster_id,
+                                   .object = is_first ? previous->cluster_id : claim->cluster_id};
+    struct mismatch *mismatch = kafka_lru_get(clusters->mismatches, &pair);
+
+    if (mismatch->client == NULL) {
+        *mismatch = (struct mismatch){
+            .claims = {*previous, *claim}, .listener = *listener, .client = client, .is_switch = true};
+    }
+    /* A switch concerns only a bootstrap address, ends the connection to the old cluster, and is never reversed. */
+    bool is_still_connected = kafka_tcp_close_info(previous->connection).frame == 0;
+    bool is_reversed = mismatch->claims[1].cluster_id != claim->cluster_id;
+    if (claim->is_advertised || is_still_connected || is_reversed) {
+        mismatch->is_switch = false;
+    }
+    kafka_evidence_add(&mismatch->evidence, &previous->at);
+    kafka_evidence_add(&mismatch->evidence, &claim->at);
+}
+
 static void add_claim(const struct clusters *clusters, const struct kafka_decoded *message, const char *cluster_id,
                       const struct kafka_advertised *listener)
 {
@@ -61,20 +84,7 @@ static void add_claim(const struct clusters *clusters, const struct kafka_decode
                                 known->is_advertised || listener->id >= 0};
 
     if (known->cluster_id != NULL && known->cluster_id != cluster_id && is_current(known, &claim.at)) {
-        bool is_first = g_strcmp0(cluster_id, known->cluster_id) < 0;
-        const struct kafka_key pair = {.name = is_first ? cluster_id : known->cluster_id,
-                                       .object = is_first ? known->cluster_id : cluster_id};
-        struct mismatch *mismatch = kafka_lru_get(clusters->mismatches, &pair);
-        bool is_switch =
-            !claim.is_advertised && kafka_tcp_close_info(known->connection).frame != 0 &&
-            (mismatch->client == NULL || (mismatch->is_switch && mismatch->claims[1].cluster_id == cluster_id));
-        if (mismatch->client == NULL) {
-            *mismatch =
-                (struct mismatch){.claims = {*known, claim}, .listener = *listener, .client = message->sender->client};
-        }
-        mismatch->is_switch = is_switch;
-        kafka_evidence_add(&mismatch->evidence, &known->at);
-        kafka_evidence_add(&mismatch->evidence, &claim.at);
+        add_mismatch(clusters, known, &claim, listener, message->sender->client);
     }
     *known = claim;
 }

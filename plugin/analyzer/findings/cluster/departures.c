@@ -52,10 +52,13 @@ static struct broker *get_broker(const struct state *state, const char *cluster,
     /* Give the entry without a cluster to the first cluster that uses the ID: a follower may precede any Metadata. */
     struct broker *first = kafka_lru_get(state->brokers, &(struct kafka_key){.number = id});
 
-    first->cluster = first->cluster != NULL ? first->cluster : cluster;
-    return kafka_clusters_differ(first->cluster, cluster)
-               ? kafka_lru_get(state->brokers, &(struct kafka_key){.name = cluster, .number = id})
-               : first;
+    if (first->cluster == NULL) {
+        first->cluster = cluster;
+    }
+    if (!kafka_clusters_differ(first->cluster, cluster)) {
+        return first;
+    }
+    return kafka_lru_get(state->brokers, &(struct kafka_key){.name = cluster, .number = id});
 }
 
 static struct kafka_key departure_key(const struct broker *broker)
@@ -182,6 +185,19 @@ static struct kafka_finding *add_finding(struct kafka_finding_report *report, co
     return finding;
 }
 
+/* Returns whether a departure should extend the outage `one` rather than `other`, which may be NULL. */
+static bool is_preferred(const struct kafka_finding *one, const struct kafka_finding *other)
+{
+    if (other == NULL) {
+        return true;
+    }
+    /* Prefer broker-down to broker-frozen, and then the earlier finding. */
+    if (one->kind != other->kind) {
+        return one->kind < other->kind;
+    }
+    return one->evidence.first.frame < other->evidence.first.frame;
+}
+
 static void report_departure(struct kafka_finding_report *report, const struct departure *departure)
 {
     struct kafka_finding *outage = NULL;
@@ -191,18 +207,22 @@ static void report_departure(struct kafka_finding_report *report, const struct d
         if (!is_onset(finding, departure)) {
             continue;
         }
-        if (is_outage(finding) &&
-            (outage == NULL || finding->kind < outage->kind ||
-             (finding->kind == outage->kind && finding->evidence.first.frame < outage->evidence.first.frame))) {
+        if (is_outage(finding) && is_preferred(finding, outage)) {
             outage = finding;
         }
-        onset = onset == NULL || finding->evidence.first.frame < onset->frame ? &finding->evidence.first : onset;
+        if (onset == NULL || finding->evidence.first.frame < onset->frame) {
+            onset = &finding->evidence.first;
+        }
     }
     if (onset == NULL) {
         return;
     }
-    outage = outage != NULL ? outage : find_unidentified(report, departure, &onset->time);
-    outage = outage != NULL ? outage : add_finding(report, departure, onset);
+    if (outage == NULL) {
+        outage = find_unidentified(report, departure, &onset->time);
+    }
+    if (outage == NULL) {
+        outage = add_finding(report, departure, onset);
+    }
     kafka_evidence_add(&outage->evidence, onset);
     const nstime_t *start = &outage->evidence.first.time;
     kafka_finding_observe(report, outage, "After %s, Metadata no longer listed %s",
