@@ -88,8 +88,11 @@ static void add_member(const struct kafka_finding_report *report, struct group *
     const struct kafka_member *member = each->member;
 
     group->members++;
-    if (kafka_list_count(each->partitions) == 0 && has_lasted(each) && group->idle++ == 0) {
-        group->first_idle = each;
+    if (kafka_list_count(each->partitions) == 0 && has_lasted(each)) {
+        if (group->idle == 0) {
+            group->first_idle = each;
+        }
+        group->idle++;
     }
     if (each->subscription == NULL || member->generation != member->group->stable_epoch) {
         return;
@@ -136,33 +139,40 @@ static struct kafka_evidence evidence_of(const struct assignment *assignment)
     return evidence;
 }
 
-static void report_unassigned(struct kafka_finding_report *report, const struct group *group)
+/* Reports a topic that went to a member that does not subscribe to it. */
+static void report_stray(struct kafka_finding_report *report, const struct group *group)
 {
-    const struct assignment *assignment = group->stray != NULL ? group->stray : group->starved;
-    const struct kafka_key subject = {.topic = group->stray != NULL ? group->stray_topic : group->starved_topic,
-                                      .client = assignment->member->client,
-                                      .group = assignment->member->group};
-    const struct kafka_evidence evidence = evidence_of(assignment);
-    struct kafka_finding *finding =
-        kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence,
-                          group->stray != NULL ? "Group %s assigned topic %s to the wrong member"
-                                               : "Group %s assigned topic %s to no member",
-                          subject.group->id, kafka_describe_topic(report, subject.topic));
+    const struct kafka_member *member = group->stray->member;
+    const struct kafka_key subject = {.topic = group->stray_topic, .client = member->client, .group = member->group};
+    const struct kafka_evidence evidence = evidence_of(group->stray);
+    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence,
+                                                      "Group %s assigned topic %s to the wrong member",
+                                                      subject.group->id, kafka_describe_topic(report, subject.topic));
 
-    kafka_finding_observe(report, finding,
-                          group->stray != NULL ? "%s does not subscribe to that topic" : "%s subscribes to that topic",
+    kafka_finding_observe(report, finding, "%s does not subscribe to that topic",
                           kafka_describe_client(report, subject.client));
-    if (group->stray == NULL) {
-        finding->severity = KAFKA_FINDING_NOTE;
-        bool exists =
-            kafka_partition_leadership(kafka_partition_get(report->history->model->topics, subject.topic, 0))->leader >=
-            0;
-        finding->advice =
-            exists ? KAFKA_ADVICE_UNASSIGNED_PARTITIONS_EXISTING : KAFKA_ADVICE_UNASSIGNED_PARTITIONS_TOPIC;
-    } else if (group->starved != NULL) {
+    if (group->starved != NULL) {
         kafka_finding_observe(report, finding, "No member was assigned %s",
                               kafka_describe_topic(report, group->starved_topic));
     }
+}
+
+/* Reports a subscribed topic that went to no member. */
+static void report_starved(struct kafka_finding_report *report, const struct group *group)
+{
+    const struct kafka_member *member = group->starved->member;
+    const struct kafka_key subject = {.topic = group->starved_topic, .client = member->client, .group = member->group};
+    const struct kafka_evidence evidence = evidence_of(group->starved);
+    struct kafka_finding *finding = kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &subject, &evidence,
+                                                      "Group %s assigned topic %s to no member", subject.group->id,
+                                                      kafka_describe_topic(report, subject.topic));
+
+    kafka_finding_observe(report, finding, "%s subscribes to that topic",
+                          kafka_describe_client(report, subject.client));
+    const struct kafka_partition *first = kafka_partition_get(report->history->model->topics, subject.topic, 0);
+    bool exists = kafka_partition_leadership(first)->leader >= 0;
+    finding->advice = exists ? KAFKA_ADVICE_UNASSIGNED_PARTITIONS_EXISTING : KAFKA_ADVICE_UNASSIGNED_PARTITIONS_TOPIC;
+    finding->severity = KAFKA_FINDING_NOTE;
 }
 
 static void report_idle(struct kafka_finding_report *report, const struct group *group)
@@ -177,7 +187,9 @@ static void report_idle(struct kafka_finding_report *report, const struct group 
 
     kafka_finding_observe(report, finding, "%s had none for %s", kafka_describe_client(report, member->client),
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)));
-    finding->advice = group->idle == group->members ? KAFKA_ADVICE_IDLE_MEMBERS_ALL : finding->advice;
+    if (group->idle == group->members) {
+        finding->advice = KAFKA_ADVICE_IDLE_MEMBERS_ALL;
+    }
     finding->count = group->idle;
 }
 
@@ -193,8 +205,10 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         find_starved(kafka_lru_get(groups, &(struct kafka_key){.group = each->member->group}), each, topics);
     }
     for (const struct group *each = NULL; (each = kafka_lru_next(groups, each)) != NULL;) {
-        if (each->stray != NULL || each->starved != NULL) {
-            report_unassigned(report, each);
+        if (each->stray != NULL) {
+            report_stray(report, each);
+        } else if (each->starved != NULL) {
+            report_starved(report, each);
         }
         if (each->idle > 0) {
             report_idle(report, each);

@@ -6,6 +6,7 @@
  */
 #include "analyzer/findings/detector.h"
 
+/* Fewer moves, or moves further apart, can be a rolling restart. */
 #define MIN_MOVES 5
 #define MAX_PAUSE (60000 * KAFKA_MILLISECOND)
 

@@ -9,9 +9,13 @@
 
 #include "analyzer/findings/detector.h"
 
-#define MIN_DROPOUTS 2 /* unless the client states the reason */
-#define MIN_BUSY_MS  2000
-#define MAX_LISTED   3
+/* A single leave without a reason can be a consumer that unsubscribes on purpose. */
+#define MIN_DROPOUTS 2
+
+/* A leave this long after an uncommitted delivery suggests that the consumer was stuck processing it. */
+#define MIN_BUSY_MS 2000
+
+#define MAX_LISTED 3
 
 /* Commits to remember. A stuck consumer can still commit twice: on the auto-commit timer, and on revocation. */
 #define RECENT_COMMITS 3
@@ -131,7 +135,8 @@ static void track_leave(struct group *group, struct consumer *consumer, const st
         consumer->leave = leave;
         if (consumer->has_dropped_out && !consumer->is_pending &&
             was_stuck(consumer, consumer->join->rebalance_timeout)) {
-            consumer->is_pending = group->has_recurred = true;
+            consumer->is_pending = true;
+            group->has_recurred = true;
             add_dropout(group, &group->pending, event->sender->client, &leave->at);
         }
     } else if (strstr(leave->reason, "poll timeout") != NULL) {
@@ -221,7 +226,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
             subject.group->id, kafka_describe_times(report, count + group->pending),
             group->stated > 0 ? "because it polled too late" : "after a stall");
         describe(report, finding, group);
-        finding->advice = group->stated > 0 ? finding->advice : KAFKA_ADVICE_POLL_INTERVAL_UNSTATED;
+        if (group->stated == 0) {
+            finding->advice = KAFKA_ADVICE_POLL_INTERVAL_UNSTATED;
+        }
         finding->count = count + group->pending;
     }
 }

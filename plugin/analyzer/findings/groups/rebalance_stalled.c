@@ -12,6 +12,7 @@
 #include "net/connections.h"
 #include "net/track/drops.h"
 
+/* Shorter waits can be normal: members learn of a rebalance only at their next heartbeat, and must then rejoin. */
 #define MIN_WAIT (15000 * KAFKA_MILLISECOND)
 
 /* The minimum for a wait with no known cause outside classic groups, where the member may just be surplus. */
@@ -93,7 +94,9 @@ static void track_epoch(const struct state *state, struct group *group, const st
     }
     struct kafka_frame_time *since =
         kafka_lru_get(state->behind, &(struct kafka_key){.object = member, .number = member->generation});
-    *since = since->frame != 0 ? *since : *now;
+    if (since->frame == 0) {
+        *since = *now;
+    }
     track_laggard(group, member, since, now);
 }
 
@@ -105,20 +108,31 @@ static const char *describe_laggard(const struct kafka_finding_report *report, c
                               group->laggard->is_classic ? "rejoining" : "releasing its partitions");
 }
 
+/* Returns whether a response ends a wait, with an assignment or with an error. */
+static bool ends_wait(const struct join_wait *wait, const struct kafka_decoded *response)
+{
+    const struct kafka_member *member = response->sender->member;
+    int16_t error = kafka_contents(response)->error;
+
+    /* Continue the wait if another rebalance has begun, because the member then joins again. */
+    if (error != 0) {
+        return error != KAFKA_ERROR_REBALANCE_IN_PROGRESS;
+    }
+    if (is_classic(wait)) {
+        return response->info.api_key == KAFKA_API_SYNC_GROUP;
+    }
+    return member != NULL && kafka_list_count(member->assignment) > 0;
+}
+
 static void track_response(const struct state *state, struct group *group, struct join_wait *wait,
                            const struct kafka_decoded *message)
 {
-    const struct kafka_member *member = message->sender->member;
     const struct kafka_group *model = message->sender->group;
-    int16_t error = kafka_contents(message)->error;
 
     wait->answered = message->info.at;
     wait->duration = kafka_time_between(&wait->join->at.time, &message->info.at.time);
-    /* Continue the wait if another rebalance has begun, because the member then joins again. */
-    wait->is_superseded = error == KAFKA_ERROR_REBALANCE_IN_PROGRESS;
-    wait->has_ended = error != 0 ? !wait->is_superseded
-                                 : (is_classic(wait) ? message->info.api_key == KAFKA_API_SYNC_GROUP
-                                                     : member != NULL && kafka_list_count(member->assignment) > 0);
+    wait->is_superseded = kafka_contents(message)->error == KAFKA_ERROR_REBALANCE_IN_PROGRESS;
+    wait->has_ended = ends_wait(wait, message);
     if (!wait->has_ended) {
         return;
     }
@@ -130,6 +144,19 @@ static void track_response(const struct state *state, struct group *group, struc
     kafka_lru_remove(state->waits, wait);
 }
 
+static bool is_sync_or_heartbeat(int16_t api_key)
+{
+    return api_key == KAFKA_API_SYNC_GROUP || api_key == KAFKA_API_HEARTBEAT ||
+           api_key == KAFKA_API_CONSUMER_GROUP_HEARTBEAT || api_key == KAFKA_API_STREAMS_GROUP_HEARTBEAT ||
+           api_key == KAFKA_API_SHARE_GROUP_HEARTBEAT;
+}
+
+/* Returns whether a join at `now` continues a wait, whose latest response asked for it. `wait` may be NULL. */
+static bool is_requested_rejoin(const struct join_wait *wait, const struct kafka_frame_time *now)
+{
+    return wait != NULL && wait->is_superseded && kafka_time_between(&wait->answered.time, &now->time) <= SLACK;
+}
+
 static void on_message(void *context, const struct kafka_decoded *message)
 {
     const struct state *state = context;
@@ -137,10 +164,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
     const struct kafka_member_event *event = kafka_exchange_state(message)->member_event;
     int16_t api_key = message->info.api_key;
 
-    if (key.group == NULL ||
-        (event == NULL && api_key != KAFKA_API_SYNC_GROUP && api_key != KAFKA_API_HEARTBEAT &&
-         api_key != KAFKA_API_CONSUMER_GROUP_HEARTBEAT && api_key != KAFKA_API_STREAMS_GROUP_HEARTBEAT &&
-         api_key != KAFKA_API_SHARE_GROUP_HEARTBEAT)) {
+    if (key.group == NULL || (event == NULL && !is_sync_or_heartbeat(api_key))) {
         return;
     }
     struct group *group = kafka_lru_get(state->groups, &(struct kafka_key){.group = key.group});
@@ -156,9 +180,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
         }
     } else if (event != NULL && (event->is_leave || api_key == KAFKA_API_SHARE_GROUP_HEARTBEAT)) {
         kafka_lru_remove(state->waits, wait);
-    } else if (event != NULL && message->info.is_request &&
-               (wait == NULL || !wait->is_superseded ||
-                kafka_time_between(&wait->answered.time, &message->info.at.time) > SLACK)) {
+    } else if (event != NULL && message->info.is_request && !is_requested_rejoin(wait, &message->info.at)) {
         *(struct join_wait *)kafka_lru_get(state->waits, &key) = (struct join_wait){event, .latest = message->exchange};
     } else if (wait != NULL && message->info.is_request) {
         wait->latest = message->exchange;
@@ -192,22 +214,51 @@ struct search {
     const struct kafka_member *dead;
 };
 
-/* Finds the last member that fell silent, without leaving, before the wait began, and whose session covers the wait. */
+/* Returns whether a member fell silent, without leaving, before a wait began, and its session covers the wait. */
+static bool may_have_died_before(const struct kafka_member *member, const struct join_wait *wait)
+{
+    const struct kafka_member_event *join = member->join;
+
+    if (member->client == NULL || member->answered.frame == 0 || member->is_gone) {
+        return false;
+    }
+    bool is_rejoining = join != NULL && join->at.frame >= member->answered.frame;
+    if (is_rejoining) {
+        return false;
+    }
+    int64_t idle_time = kafka_time_between(&member->answered.time, &wait->join->at.time);
+    int64_t session =
+        join != NULL && join->session_timeout > 0 ? join->session_timeout * KAFKA_MILLISECOND : MAX_SESSION;
+    return idle_time > -SLACK && idle_time + wait->duration <= session + SLACK;
+}
+
+/* Finds the member that was answered last among those that may have died before the wait. */
 static void match_dead_member(void *name G_GNUC_UNUSED, void *value, void *context)
 {
     const struct kafka_member *member = value;
     struct search *search = context;
-    int64_t idle_time = kafka_time_between(&member->answered.time, &search->wait->join->at.time);
-    int64_t session = member->join != NULL && member->join->session_timeout > 0
-                          ? member->join->session_timeout * KAFKA_MILLISECOND
-                          : MAX_SESSION;
 
-    if (member->client != NULL && member->answered.frame != 0 && !member->is_gone && idle_time > -SLACK &&
-        idle_time + search->wait->duration <= session + SLACK &&
-        (member->join == NULL || member->join->at.frame < member->answered.frame) &&
-        (search->dead == NULL || member->answered.frame > search->dead->answered.frame)) {
+    if (!may_have_died_before(member, search->wait)) {
+        return;
+    }
+    if (search->dead == NULL || member->answered.frame > search->dead->answered.frame) {
         search->dead = member;
     }
+}
+
+/* Returns whether the delay of the group's laggard overlaps a wait, and is at least half as long. */
+static bool is_held_up_by_laggard(const struct group *group, const struct join_wait *wait)
+{
+    bool ended_before_wait = group->delay.last.frame <= wait->join->at.frame;
+    bool began_after_wait = wait->has_ended && group->delay.first.frame >= wait->answered.frame;
+
+    return !ended_before_wait && !began_after_wait && kafka_evidence_duration(&group->delay) >= wait->duration / 2;
+}
+
+/* Returns whether a member may have waited only because the group had no partition to spare. */
+static bool may_be_surplus(const struct join_wait *wait)
+{
+    return !is_classic(wait) && (!wait->has_ended || wait->duration < MIN_UNEXPLAINED_WAIT);
 }
 
 /* Reports a wait, unless it is short or the member may be surplus. Returns whether it did. */
@@ -221,15 +272,13 @@ static bool report_wait(struct kafka_finding_report *report, const struct group 
     const struct kafka_key subject = {.client = join->identity->client, .group = kafka_lru_key(group)->group};
     struct search search = {.wait = wait};
     struct kafka_evidence evidence = {0};
-    bool has_laggard = kafka_evidence_duration(&group->delay) >= wait->duration / 2 &&
-                       group->delay.last.frame > join->at.frame &&
-                       (!wait->has_ended || group->delay.first.frame < wait->answered.frame);
+    bool has_laggard = is_held_up_by_laggard(group, wait);
 
     if (subject.group->members != NULL && !has_laggard) {
         wmem_map_foreach(subject.group->members, match_dead_member, &search);
     }
-    if (!is_classic(wait) && !has_laggard && search.dead == NULL &&
-        (!wait->has_ended || wait->duration < MIN_UNEXPLAINED_WAIT)) {
+    bool is_explained = has_laggard || search.dead != NULL;
+    if (!is_explained && may_be_surplus(wait)) {
         return false;
     }
     kafka_evidence_add(&evidence, &join->at);

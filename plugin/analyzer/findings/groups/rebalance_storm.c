@@ -9,11 +9,20 @@
 #include "analyzer/findings/detector.h"
 #include "history/close.h"
 
+/* Fewer can be due to members that come or go outside the capture. */
 #define MIN_UNEXPLAINED 4
-#define MIN_TRIGGERS    3
-#define MIN_JOBS        6                           /* restarts that disturb no other member in the capture */
-#define MIN_PERIOD      (20000 * KAFKA_MILLISECOND) /* without a culprit; frameworks rebalance at startup */
-#define MAX_PAUSE       (120000 * KAFKA_MILLISECOND)
+
+/* Fewer repeats of a trigger can be a single restart or deployment. */
+#define MIN_TRIGGERS 3
+
+/* Restarts that disturb no other member in the capture may be a periodic job, so more of them are needed. */
+#define MIN_JOBS 6
+
+/* A series without a culprit must last this long, because frameworks rebalance at startup. */
+#define MIN_PERIOD (20000 * KAFKA_MILLISECOND)
+
+/* Rebalances that are further apart count as unrelated. */
+#define MAX_PAUSE (120000 * KAFKA_MILLISECOND)
 
 /* A cooperative rebalance has two rounds (KIP-429). */
 #define ROUNDS 2
@@ -85,8 +94,13 @@ static bool has_culprit(const struct series *series)
 
 static bool is_storm(const struct series *series)
 {
-    return has_culprit(series) || (series->rebalances >= MIN_UNEXPLAINED + (uint64_t)ROUNDS * series->changes &&
-                                   kafka_evidence_duration(&series->evidence) >= MIN_PERIOD);
+    uint64_t explained = (uint64_t)ROUNDS * series->changes;
+
+    if (has_culprit(series)) {
+        return true;
+    }
+    return series->rebalances >= explained + MIN_UNEXPLAINED &&
+           kafka_evidence_duration(&series->evidence) >= MIN_PERIOD;
 }
 
 static struct group *get_group(const struct state *state, const struct kafka_group *key, const nstime_t *now)
@@ -174,7 +188,11 @@ static void track_roster(const struct state *state, const struct kafka_event *ev
         suspect->id = id;
         suspect->frame = event->at.frame;
     }
-    group->current.changes += group->size != 0 && size != group->size && size > event->group->active.length;
+    bool is_resized = group->size != 0 && size != group->size;
+    bool has_unseen_members = size > event->group->active.length;
+    if (is_resized && has_unseen_members) {
+        group->current.changes++;
+    }
     group->size = size;
 }
 
@@ -237,9 +255,8 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
     }
     finding->count = series->rebalances;
     if (has_culprit(series)) {
-        finding->severity = series->trigger == JOB || (series->trigger == SUBSCRIPTION && period < MIN_PERIOD)
-                                ? KAFKA_FINDING_NOTE
-                                : KAFKA_FINDING_WARNING;
+        bool may_be_intended = series->trigger == JOB || (series->trigger == SUBSCRIPTION && period < MIN_PERIOD);
+        finding->severity = may_be_intended ? KAFKA_FINDING_NOTE : KAFKA_FINDING_WARNING;
         finding->client_id = series->client != NULL ? series->client->id : series->name;
         finding->advice = series->trigger == SUBSCRIPTION ? KAFKA_ADVICE_REBALANCE_STORM_SUBSCRIPTION
                                                           : KAFKA_ADVICE_REBALANCE_STORM_MEMBER;
@@ -250,9 +267,8 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
     }
     /* Warn only for consumers. Members of other protocols, such as Kafka Connect, keep working during a rebalance. */
     bool is_consumer = member == NULL || member->subscription != NULL;
-    finding->severity = is_consumer && group->type == KAFKA_GROUP_CLASSIC && series->duration >= period / 4
-                            ? KAFKA_FINDING_WARNING
-                            : KAFKA_FINDING_NOTE;
+    bool is_often_paused = group->type == KAFKA_GROUP_CLASSIC && series->duration >= period / 4;
+    finding->severity = is_consumer && is_often_paused ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     if (series->reason != NULL && !report->omits_contents) {
         kafka_finding_observe(report, finding, "The last reason given was \"%s\"", series->reason);
     }
@@ -263,9 +279,10 @@ static void report_findings(const void *context, struct kafka_finding_report *re
     const struct state *state = context;
 
     for (const struct group *each = NULL; (each = kafka_lru_next(state->groups, each)) != NULL;) {
-        const struct series *series = is_storm(&each->current) && each->current.rebalances > each->worst.rebalances
-                                          ? &each->current
-                                          : &each->worst;
+        const struct series *series = &each->worst;
+        if (is_storm(&each->current) && each->current.rebalances > each->worst.rebalances) {
+            series = &each->current;
+        }
         if (is_storm(series)) {
             add_finding(report, kafka_lru_key(each)->group, series);
         }

@@ -52,7 +52,9 @@ static void on_leaf(void *context, const struct kafka_partition_ref *ref _U_, co
         heartbeat->is_member = leaf->integer > 0;
     } else if (leaf->field->path == KAFKA_PATH_StreamsGroupHeartbeatResponse_Status_StatusCode) {
         heartbeat->awaits_detail = leaf->integer > READY && leaf->integer < STATUSES;
-        heartbeat->status = heartbeat->awaits_detail ? (enum status)leaf->integer : heartbeat->status;
+        if (heartbeat->awaits_detail) {
+            heartbeat->status = (enum status)leaf->integer;
+        }
     } else if (leaf->field->path == KAFKA_PATH_StreamsGroupHeartbeatResponse_Status_StatusDetail &&
                heartbeat->awaits_detail) {
         heartbeat->detail = (struct kafka_name){heartbeat->data + leaf->value.offset, leaf->value.length};
@@ -76,7 +78,9 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
     struct group *group = kafka_lru_get(state, &key);
     if (heartbeat.status != group->current.status) {
-        group->ended = has_lasted(&group->current) ? group->current : group->ended;
+        if (has_lasted(&group->current)) {
+            group->ended = group->current;
+        }
         group->current =
             (struct episode){heartbeat.status, kafka_model_intern(message->history->model, heartbeat.detail),
                              .client = message->sender->client};
@@ -91,10 +95,13 @@ static void add_finding(struct kafka_finding_report *report, const struct group 
         kafka_finding_add(report, KAFKA_FINDING_UNASSIGNED_PARTITIONS, &key, &episode->evidence,
                           "Streams group %s got no tasks", key.group->id);
 
-    kafka_finding_observe(
-        report, finding, "The coordinator reported this to %s%s%s", kafka_describe_client(report, key.client),
-        has_lasted(episode) ? " for " : "",
-        has_lasted(episode) ? kafka_describe_duration(report, kafka_evidence_duration(&episode->evidence)) : "");
+    const char *client = kafka_describe_client(report, key.client);
+    if (has_lasted(episode)) {
+        kafka_finding_observe(report, finding, "The coordinator reported this to %s for %s", client,
+                              kafka_describe_duration(report, kafka_evidence_duration(&episode->evidence)));
+    } else {
+        kafka_finding_observe(report, finding, "The coordinator reported this to %s", client);
+    }
     kafka_finding_quote(report, finding, episode->detail);
     kafka_finding_explain(report, finding, "%s", reasons[episode->status]);
     finding->advice = KAFKA_ADVICE_UNASSIGNED_PARTITIONS_STREAMS;
