@@ -132,7 +132,9 @@ static void track_request(struct journal *journal, const struct kafka_event *eve
     struct group *group = get_group(journal, event->group);
 
     if (event->request->is_leave) {
-        group->leave = group->leave != NULL ? group->leave : event->request;
+        if (group->leave == NULL) {
+            group->leave = event->request;
+        }
     } else if (group->leave != NULL && kafka_rebalances_pending(event->group) == event->request &&
                group->leave->at.frame < event->request->at.frame) {
         add_entry(journal,
@@ -224,7 +226,9 @@ static void on_message(void *state, const struct kafka_decoded *message)
     for (uint32_t i = 0; i < kafka_list_count(transactions); i++) {
         const struct kafka_key key = {.object = *(struct kafka_transaction **)wmem_array_index(transactions, i)};
         const struct kafka_client **client = (const struct kafka_client **)kafka_lru_get(journal->transactions, &key);
-        *client = *client != NULL ? *client : message->sender->client;
+        if (*client == NULL) {
+            *client = message->sender->client;
+        }
     }
 }
 
@@ -268,28 +272,48 @@ static void list_move(struct kafka_finding_report *report, struct kafka_partitio
     const char *from = kafka_describe_broker(report, entry->old_broker);
     const char *to = kafka_describe_broker(report, peer);
     const struct kafka_group *group = entry->event.group;
-    struct kafka_timeline_event *event =
-        group == NULL ? kafka_partition_changes_add_inferred(changes, &entry->event, from, to, id)
-                      : kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
-                                           "coordinator of group %s moved from %s to %s", group->id, from, to);
+    struct kafka_timeline_event *event;
+    if (group == NULL) {
+        event = kafka_partition_changes_add_inferred(changes, &entry->event, from, to, id);
+        event->identity = "leader";
+    } else {
+        event = kafka_timeline_add(report, KAFKA_TIMELINE_COORDINATOR_MOVED, &entry->event.at,
+                                   "coordinator of group %s moved from %s to %s", group->id, from, to);
+        event->identity = wmem_strdup_printf(report->scope, "coordinator %s", group->id);
+    }
     event->group = group;
     event->broker = id;
     event->address = after.address;
     event->cluster = after.node.cluster;
-    event->identity = group == NULL ? "leader" : wmem_strdup_printf(report->scope, "coordinator %s", group->id);
     event->state = kafka_timeline_broker(report->scope, event);
+}
+
+static const char *describe_action(const struct kafka_member_event *request)
+{
+    if (request->is_removal) {
+        return "removed a member";
+    }
+    return request->is_leave ? "left" : "joined or rejoined";
+}
+
+static bool has_informative_reason(const struct kafka_member_event *request)
+{
+    if (request->reason == NULL || *request->reason == '\0') {
+        return false;
+    }
+    /* With this reason, the client merely repeats its first join with the assigned member ID (KIP-394). */
+    return !g_str_has_prefix(request->reason, "need to re-join with");
 }
 
 static const char *describe_cause(const struct kafka_finding_report *report, const struct kafka_member_event *cause)
 {
     const char *client = kafka_describe_client(report, cause->identity->client);
-    const char *action = cause->is_removal ? "removed a member" : cause->is_leave ? "left" : "joined or rejoined";
+    const char *action = describe_action(cause);
 
-    /* Omit the reason if the client merely repeats its first join with the assigned member ID (KIP-394). */
-    return !report->omits_contents && cause->reason != NULL && *cause->reason != '\0' &&
-                   !g_str_has_prefix(cause->reason, "need to re-join with")
-               ? wmem_strdup_printf(report->scope, "%s %s (\"%s\")", client, action, cause->reason)
-               : wmem_strdup_printf(report->scope, "%s %s", client, action);
+    if (!report->omits_contents && has_informative_reason(cause)) {
+        return wmem_strdup_printf(report->scope, "%s %s (\"%s\")", client, action, cause->reason);
+    }
+    return wmem_strdup_printf(report->scope, "%s %s", client, action);
 }
 
 static void list_rebalance(struct kafka_finding_report *report, const struct entry *entry)
@@ -339,14 +363,23 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
         return;
     }
     bool is_complete = kafka_transaction_is_complete(transaction);
+    const char *state;
+    const char *outcome;
+    if (is_complete) {
+        state = "aborted";
+        outcome = "was aborted";
+    } else if (transaction->is_rejected) {
+        state = "rejected";
+        outcome = "was not aborted, because the request failed";
+    } else {
+        state = "unanswered";
+        outcome = "has an abort request whose response was not seen";
+    }
     const struct kafka_frame_time end = {transaction->end_frame, transaction->end_time};
-    struct kafka_timeline_event *event = kafka_timeline_add(
-        report, KAFKA_TIMELINE_TRANSACTION_ABORTED, &end, "transaction of %s %s", transaction->history->id,
-        is_complete                ? "was aborted"
-        : transaction->is_rejected ? "was not aborted, because the request failed"
-                                   : "has an abort request whose response was not seen");
+    struct kafka_timeline_event *event = kafka_timeline_add(report, KAFKA_TIMELINE_TRANSACTION_ABORTED, &end,
+                                                            "transaction of %s %s", transaction->history->id, outcome);
     event->identity = wmem_strdup_printf(report->scope, "transaction %s", transaction->history->id);
-    event->state = is_complete ? "aborted" : transaction->is_rejected ? "rejected" : "unanswered";
+    event->state = state;
     event->client = client;
     event->is_unfinished = !is_complete;
     if (!transaction->is_partial && !nstime_is_unset(&transaction->duration)) {
@@ -361,9 +394,11 @@ static bool mixes_clusters(const struct entry *entry)
     if (partition == NULL) {
         return kafka_group_is_shared(entry->event.group);
     }
-    return kafka_topic_is_shared(partition->topic, KAFKA_USE_LEADERS) ||
-           (entry->old_broker != NULL ? kafka_topic_is_shared(partition->topic, KAFKA_USE_OFFSETS)
-                                      : entry->after.frame == 0);
+    if (kafka_topic_is_shared(partition->topic, KAFKA_USE_LEADERS)) {
+        return true;
+    }
+    bool is_inferred = entry->old_broker != NULL;
+    return is_inferred ? kafka_topic_is_shared(partition->topic, KAFKA_USE_OFFSETS) : entry->after.frame == 0;
 }
 
 static void list_events(const void *state, struct kafka_finding_report *report)

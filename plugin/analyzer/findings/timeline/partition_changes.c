@@ -74,17 +74,28 @@ static void add_broker(struct brokers *set, int32_t id)
     while (i < set->count && set->ids[i] < id) {
         i++;
     }
-    if (id >= 0 && set->count < G_N_ELEMENTS(set->ids) && (i == set->count || set->ids[i] != id)) {
-        memmove(&set->ids[i + 1], &set->ids[i], (set->count++ - i) * sizeof id);
-        set->ids[i] = id;
+    bool is_present = i < set->count && set->ids[i] == id;
+    if (id < 0 || is_present || set->count >= G_N_ELEMENTS(set->ids)) {
+        return;
     }
+    memmove(&set->ids[i + 1], &set->ids[i], (set->count - i) * sizeof id);
+    set->ids[i] = id;
+    set->count++;
+}
+
+static const char *name_leader_change(const struct kafka_leadership *before, const struct kafka_leadership *after)
+{
+    if (after->leader < 0) {
+        return "offline";
+    }
+    return before->leader < 0 ? "online" : "moved";
 }
 
 void kafka_partition_changes_add_leader(struct kafka_partition_changes *changes, const struct kafka_event *change,
                                         const struct kafka_leadership *before, const struct kafka_leadership *after)
 {
     bool is_older = after->epoch >= 0 && after->epoch < before->epoch;
-    const char *variant = after->leader < 0 ? "offline" : before->leader < 0 ? "online" : "moved";
+    const char *variant = name_leader_change(before, after);
     const char *remark = is_older ? " (older epoch: stale metadata or a recreated topic)" : "";
     struct moment *moment =
         add(changes, KAFKA_TIMELINE_LEADER_CHANGED, wmem_strdup_printf(changes->report->scope, "%s%s", variant, remark),
@@ -111,35 +122,50 @@ struct kafka_timeline_event *kafka_partition_changes_add_inferred(struct kafka_p
 void kafka_partition_changes_add_isr(struct kafka_partition_changes *changes, const struct kafka_event *change,
                                      const struct kafka_leadership *before, const struct kafka_leadership *after)
 {
-    for (uint32_t i = 0, j = 0, count = 0;
-         count < MAX_CHANGED_REPLICAS && (i < before->isr_count || j < after->isr_count);) {
+    uint32_t i = 0;
+    uint32_t j = 0;
+    uint32_t count = 0;
+
+    /* Walk both ascending lists together. An ID that only one of them has is a change. */
+    while (count < MAX_CHANGED_REPLICAS && (i < before->isr_count || j < after->isr_count)) {
         int64_t old_id = i < before->isr_count ? before->isr[i] : INT64_MAX;
         int64_t new_id = j < after->isr_count ? after->isr[j] : INT64_MAX;
         int32_t id = (int32_t)MIN(old_id, new_id);
-        i += old_id <= new_id;
-        j += new_id <= old_id;
+        if (old_id <= new_id) {
+            i++;
+        }
+        if (new_id <= old_id) {
+            j++;
+        }
         if (old_id == new_id || id < 0) {
             continue;
         }
         count++;
         const char *identity = wmem_strdup_printf(changes->report->scope, "replica %d", id);
-        struct moment *moment = add(changes, old_id < new_id ? KAFKA_TIMELINE_ISR_SHRUNK : KAFKA_TIMELINE_ISR_EXPANDED,
-                                    identity, change, -1);
+        bool has_left = old_id < new_id;
+        struct moment *moment =
+            add(changes, has_left ? KAFKA_TIMELINE_ISR_SHRUNK : KAFKA_TIMELINE_ISR_EXPANDED, identity, change, -1);
         moment->after = after;
         moment->event->broker = id;
         moment->event->identity = identity;
-        moment->event->state = old_id < new_id ? "out-of-sync" : "in-sync";
+        moment->event->state = has_left ? "out-of-sync" : "in-sync";
     }
 }
 
+/* Returns "none", "broker 1" or "brokers 1, 2 and 3". A long list ends in "and others". */
 static const char *describe_brokers(wmem_allocator_t *scope, const int32_t *ids, uint32_t count)
 {
-    wmem_strbuf_t *text = wmem_strbuf_new(scope, count == 0 ? "none" : count == 1 ? "broker " : "brokers ");
-
-    for (uint32_t i = 0; i < MIN(count, MAX_LISTED_BROKERS); i++) {
-        wmem_strbuf_append_printf(text, "%s%d", i == 0 ? "" : i + 1 < count ? ", " : " and ", ids[i]);
+    if (count == 0) {
+        return "none";
     }
-    wmem_strbuf_append(text, count > MAX_LISTED_BROKERS ? " and others" : "");
+    wmem_strbuf_t *text = wmem_strbuf_new(scope, "");
+    wmem_strbuf_append_printf(text, "broker%s %d", kafka_plural(count), ids[0]);
+    for (uint32_t i = 1; i < MIN(count, MAX_LISTED_BROKERS); i++) {
+        wmem_strbuf_append_printf(text, "%s%d", i + 1 < count ? ", " : " and ", ids[i]);
+    }
+    if (count > MAX_LISTED_BROKERS) {
+        wmem_strbuf_append(text, " and others");
+    }
     return wmem_strbuf_get_str(text);
 }
 
@@ -151,9 +177,13 @@ static const char *complete_leader(wmem_allocator_t *scope, const struct moment 
 
     event->broker = concerned->count == 1 ? concerned->ids[0] : -1;
     event->identity = "leader";
-    event->state = moment->to.count == 1   ? kafka_timeline_broker(scope, event)
-                   : moment->to.count == 0 ? "none"
-                                           : "several";
+    if (moment->to.count == 0) {
+        event->state = "none";
+    } else if (moment->to.count == 1) {
+        event->state = kafka_timeline_broker(scope, event);
+    } else {
+        event->state = "several";
+    }
     return wmem_strdup_printf(scope, "from %s to %s", describe_brokers(scope, moment->from.ids, moment->from.count),
                               describe_brokers(scope, moment->to.ids, moment->to.count));
 }

@@ -30,8 +30,10 @@ static int compare_events(const void *one, const void *other)
     const struct kafka_timeline_event *a = one;
     const struct kafka_timeline_event *b = other;
 
-    return a->at.frame != b->at.frame ? (a->at.frame > b->at.frame) - (a->at.frame < b->at.frame)
-                                      : (int)a->kind - (int)b->kind;
+    if (a->at.frame != b->at.frame) {
+        return a->at.frame < b->at.frame ? -1 : 1;
+    }
+    return (int)a->kind - (int)b->kind;
 }
 
 /* Returns whether an event changes the state of its broker. `states` has the latest such event of each. */
@@ -42,7 +44,9 @@ static bool is_transition(const struct kafka_model *model, struct kafka_lru *sta
                                .address = event->address});
     const struct kafka_timeline_event **last = (const struct kafka_timeline_event **)kafka_lru_get(states, &key);
 
-    if (*last != NULL ? (*last)->kind == event->kind : event->needs_loss) {
+    bool is_unchanged = *last != NULL && (*last)->kind == event->kind;
+    bool lacks_loss = *last == NULL && event->needs_loss;
+    if (is_unchanged || lacks_loss) {
         return false;
     }
     if (*last != NULL && event->kind == KAFKA_TIMELINE_BROKER_BACK) {
