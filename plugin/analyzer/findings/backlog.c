@@ -132,7 +132,9 @@ void kafka_backlogs_flush(const struct kafka_history *history, bool is_interim)
         while (backlog->count > 0 && !(is_interim && should_wait(backlog, &history->tcp->last_time))) {
             process_oldest(backlog);
         }
-        backlog->first = backlog->count > 0 ? backlog->first : 0;
+        if (backlog->count == 0) {
+            backlog->first = 0;
+        }
     }
 }
 

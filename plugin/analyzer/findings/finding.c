@@ -34,9 +34,8 @@ void kafka_evidence_add(struct kafka_evidence *evidence, const struct kafka_fram
 void kafka_evidence_merge(struct kafka_evidence *evidence, const struct kafka_evidence *other)
 {
     /* Keep the later end time separately, because a period may last beyond its last frame. */
-    const nstime_t end = evidence->last.frame != 0 && nstime_cmp(&evidence->last.time, &other->last.time) > 0
-                             ? evidence->last.time
-                             : other->last.time;
+    bool ends_later = evidence->last.frame != 0 && nstime_cmp(&evidence->last.time, &other->last.time) > 0;
+    const nstime_t end = ends_later ? evidence->last.time : other->last.time;
 
     for (uint32_t i = 0; i < other->count; i++) {
         kafka_evidence_add_frame(evidence, other->frames[i]);
@@ -56,7 +55,9 @@ struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding)
     static const char *const none[] = {NULL};
     struct kafka_advice advice = kafka_advice[finding->advice];
 
-    advice.remedy = finding->remedy != NULL ? finding->remedy : advice.remedy;
+    if (finding->remedy != NULL) {
+        advice.remedy = finding->remedy;
+    }
     return finding->cause != NULL ? (struct kafka_advice){finding->cause, none, advice.remedy} : advice;
 }
 
@@ -100,7 +101,9 @@ const char **kafka_finding_identity(wmem_allocator_t *scope, const struct kafka_
     KAFKA_FOR_EACH (const struct kafka_finding, other, others) {
         const char **theirs = list_parts(scope, other);
         for (size_t i = 0; i < G_N_ELEMENTS(part_names); i++) {
-            parts[i] = kafka_names_compare(parts[i], theirs[i]) == 0 ? parts[i] : NULL;
+            if (kafka_names_compare(parts[i], theirs[i]) != 0) {
+                parts[i] = NULL;
+            }
         }
     }
     for (size_t i = 0, count = 0; i < G_N_ELEMENTS(part_names); i++) {

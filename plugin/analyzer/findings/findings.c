@@ -131,7 +131,9 @@ static void dispatch_record(void *context, const struct kafka_data_record *recor
             each->hooks->on_record(each->state, dispatch->message, &dispatch->entries, record);
         }
     }
-    dispatch->findings->uncompared += is_skipped;
+    if (is_skipped) {
+        dispatch->findings->uncompared++;
+    }
 }
 
 static void dispatch_entry(struct dispatch *dispatch)
@@ -144,7 +146,7 @@ static void dispatch_entry(struct dispatch *dispatch)
     for (struct instance *each = dispatch->detectors; each->hooks != NULL; each++) {
         each->wants_records =
             each->hooks->on_entry != NULL && each->hooks->on_entry(each->state, dispatch->message, entries);
-        wants_records = wants_records || each->wants_records;
+        wants_records |= each->wants_records;
     }
     if (wants_records) {
         const struct kafka_history *history = dispatch->message->history;

@@ -231,19 +231,34 @@ static unsigned find_shared(const struct kafka_finding *cause, const struct kafk
     return shared;
 }
 
+/* Returns whether both findings show that the same group does not commit. `shared` is from find_shared(). */
+static bool both_lack_commits(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned shared)
+{
+    bool is_cause_uncommitted =
+        cause->advice == KAFKA_ADVICE_OFFSET_RESET_UNCOMMITTED || cause->advice == KAFKA_ADVICE_RECORDS_REREAD;
+    bool is_effect_uncommitted = effect->advice == KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED && effect->offset < 0;
+
+    return (shared & GROUP) != 0 && is_cause_uncommitted && is_effect_uncommitted;
+}
+
+/* Returns how many nanoseconds after the last evidence of its cause an effect may begin. */
+static int64_t find_slack(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned required)
+{
+    if (cause->kind == effect->kind) {
+        return 0;
+    }
+    bool recovers_slowly = (kind_bit(cause) & (BROKER_FAULTS | KIND(POLL_INTERVAL))) != 0 && (required & BROKER) == 0;
+    return recovers_slowly ? RECOVERY : SLACK;
+}
+
+/* Returns whether `cause` explains `effect` under a rule with the flags `required`. */
 static bool explains(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned required)
 {
-    bool is_slowed = (kind_bit(cause) & (KIND(THROTTLED) | KIND(OPEN_TRANSACTION))) != 0 &&
-                     effect->kind == KAFKA_FINDING_LAG_GROWING;
     int64_t lead = kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time);
-    bool recovers_slowly = (kind_bit(cause) & (BROKER_FAULTS | KIND(POLL_INTERVAL))) != 0 && (required & BROKER) == 0;
-    int64_t slack = cause->kind == effect->kind ? 0 : recovers_slowly ? RECOVERY : SLACK;
     unsigned shared = find_shared(cause, effect, lead);
 
     if ((required & NO_COMMIT) != 0) {
-        return (shared & GROUP) != 0 && effect->advice == KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED &&
-               effect->offset < 0 &&
-               (cause->advice == KAFKA_ADVICE_OFFSET_RESET_UNCOMMITTED || cause->advice == KAFKA_ADVICE_RECORDS_REREAD);
+        return both_lack_commits(cause, effect, shared);
     }
     /* Do not let timing alone override a cause that the packets show. Never fold a possible loss of acks=0 writes. */
     if ((required == 0 && effect->cause != NULL) || effect->advice == KAFKA_ADVICE_CONNECTION_DROPPED_ACKS_ZERO) {
@@ -255,11 +270,14 @@ static bool explains(const struct kafka_finding *cause, const struct kafka_findi
         return false;
     }
     /* Let a note explain only notes, as it may be intended. A quota or an open transaction may still explain lag. */
+    bool is_slowed = (kind_bit(cause) & (KIND(THROTTLED) | KIND(OPEN_TRANSACTION))) != 0 &&
+                     effect->kind == KAFKA_FINDING_LAG_GROWING;
     if (cause->severity == KAFKA_FINDING_NOTE && !is_slowed && effect->severity != KAFKA_FINDING_NOTE) {
         return false;
     }
-    return (shared & required) == required && lead <= ((required & DELAYED) != 0 ? DELAYED_LEAD : LEAD) &&
-           kafka_time_between(&cause->evidence.last.time, &effect->evidence.first.time) <= slack;
+    int64_t max_lead = (required & DELAYED) != 0 ? DELAYED_LEAD : LEAD;
+    int64_t gap = kafka_time_between(&cause->evidence.last.time, &effect->evidence.first.time);
+    return (shared & required) == required && lead <= max_lead && gap <= find_slack(cause, effect, required);
 }
 
 struct node {
@@ -328,8 +346,13 @@ static int compare_names(const struct kafka_finding *a, const struct kafka_findi
 {
     int order = kafka_names_compare(a->group, b->group);
 
-    order = order != 0 ? order : kafka_names_compare(a->client_id, b->client_id);
-    return order != 0 ? order : kafka_names_compare(kafka_finding_topic(a), kafka_finding_topic(b));
+    if (order == 0) {
+        order = kafka_names_compare(a->client_id, b->client_id);
+    }
+    if (order == 0) {
+        order = kafka_names_compare(kafka_finding_topic(a), kafka_finding_topic(b));
+    }
+    return order;
 }
 
 static int compare_findings(const void *one, const void *other)
@@ -344,7 +367,9 @@ static int compare_findings(const void *one, const void *other)
         return is_unidentified(a) - is_unidentified(b);
     }
     int order = compare_frames(&a->evidence.first.frame, &b->evidence.first.frame);
-    order = order != 0 ? order : compare_names(a, b);
+    if (order == 0) {
+        order = compare_names(a, b);
+    }
     return order != 0 ? order : strcmp(a->title, b->title);
 }
 
@@ -366,13 +391,23 @@ static int compare_faults(const struct kafka_finding *a, const struct kafka_find
 {
     int order = are_effects ? (int)a->kind - (int)b->kind : (int)a->advice - (int)b->advice;
 
-    order = order != 0 ? order : a->error - b->error;
+    if (order == 0) {
+        order = a->error - b->error;
+    }
     if (order != 0 || are_effects) {
         return order;
     }
-    order = (a->severity == KAFKA_FINDING_NOTE) - (b->severity == KAFKA_FINDING_NOTE);
-    order = order != 0 ? order : g_strcmp0(a->cause, b->cause);
-    return order == 0 && a->cause != NULL && strstr(a->cause, KAFKA_HIDDEN_NAME) != NULL ? compare_names(a, b) : order;
+    bool is_note = a->severity == KAFKA_FINDING_NOTE;
+    if (is_note != (b->severity == KAFKA_FINDING_NOTE)) {
+        return is_note ? 1 : -1;
+    }
+    order = g_strcmp0(a->cause, b->cause);
+    if (order != 0) {
+        return order;
+    }
+    /* Equal texts may stand for different causes if they hide a name. */
+    bool hides_name = a->cause != NULL && strstr(a->cause, KAFKA_HIDDEN_NAME) != NULL;
+    return hides_name ? compare_names(a, b) : 0;
 }
 
 static int compare_roots(const void *one, const void *other)
@@ -483,8 +518,12 @@ static wmem_array_t *assign_effects(const struct kafka_finding_report *report)
     for (uint32_t i = 0; i < count; i++) {
         nodes[i].finding = kafka_finding_at(report->findings, i);
         struct causes *causes = &by_kind[nodes[i].finding->kind];
-        causes->begin = causes->begin != NULL ? causes->begin : &nodes[i];
-        causes->end = &nodes[i] - causes->begin < MAX_CAUSES ? &nodes[i + 1] : causes->end;
+        if (causes->begin == NULL) {
+            causes->begin = &nodes[i];
+        }
+        if (&nodes[i] - causes->begin < MAX_CAUSES) {
+            causes->end = &nodes[i + 1];
+        }
     }
     for (struct node *node = nodes; node < nodes + count; node++) {
         node->cause = find_cause(by_kind, node);
@@ -504,9 +543,13 @@ wmem_array_t *kafka_findings_fold(const struct kafka_finding_report *report)
 {
     wmem_array_t *roots = assign_effects(report);
 
-    roots = report->keeps_similar ? roots : merge_similar(report->scope, roots, false);
+    if (!report->keeps_similar) {
+        roots = merge_similar(report->scope, roots, false);
+    }
     KAFKA_FOR_EACH (struct kafka_finding, root, roots) {
-        root->effects = report->keeps_similar ? root->effects : merge_similar(report->scope, root->effects, true);
+        if (!report->keeps_similar) {
+            root->effects = merge_similar(report->scope, root->effects, true);
+        }
         if (root->effects != NULL) {
             wmem_array_sort(root->effects, compare_severities);
         }

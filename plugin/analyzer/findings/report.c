@@ -113,14 +113,20 @@ void kafka_finding_set_broker(struct kafka_finding *finding, const struct kafka_
 {
     finding->broker = broker->node.id;
     finding->address = broker->host;
-    finding->cluster = broker->node.cluster != NULL ? broker->node.cluster : finding->cluster;
+    if (broker->node.cluster != NULL) {
+        finding->cluster = broker->node.cluster;
+    }
 }
 
 const char *kafka_name_broker(const struct kafka_finding_report *report, const struct kafka_broker *broker)
 {
-    return broker->node.id >= 0      ? wmem_strdup_printf(report->scope, "broker %d", broker->node.id)
-           : broker->address != NULL ? wmem_strdup_printf(report->scope, "broker %s", broker->address)
-                                     : "a broker";
+    if (broker->node.id >= 0) {
+        return wmem_strdup_printf(report->scope, "broker %d", broker->node.id);
+    }
+    if (broker->address != NULL) {
+        return wmem_strdup_printf(report->scope, "broker %s", broker->address);
+    }
+    return "a broker";
 }
 
 const char *kafka_describe_broker(const struct kafka_finding_report *report, const struct kafka_broker_peer *peer)
@@ -139,7 +145,10 @@ const char *kafka_describe_client(const struct kafka_finding_report *report, con
 
 const char *kafka_name_client(const struct kafka_client *client)
 {
-    return client->id != NULL ? client->id : client->address != NULL ? client->address : "a client";
+    if (client->id != NULL) {
+        return client->id;
+    }
+    return client->address != NULL ? client->address : "a client";
 }
 
 const char *kafka_capitalize(const struct kafka_finding_report *report, const char *text)
@@ -157,7 +166,14 @@ const char *kafka_describe_count(const struct kafka_finding_report *report, int6
 
 const char *kafka_describe_times(const struct kafka_finding_report *report, int64_t count)
 {
-    return count == 1 ? "once" : count == 2 ? "twice" : kafka_describe_count(report, count, "time");
+    switch (count) {
+    case 1:
+        return "once";
+    case 2:
+        return "twice";
+    default:
+        return kafka_describe_count(report, count, "time");
+    }
 }
 
 const char *kafka_describe_topic(const struct kafka_finding_report *report, const struct kafka_topic *topic)
@@ -178,9 +194,10 @@ const char *kafka_describe_partition(const struct kafka_finding_report *report, 
     if (partition->index < 0) {
         return text;
     }
-    return named == NULL || named->ref.is_id
-               ? wmem_strdup_printf(report->scope, "partition %d of %s", partition->index, text)
-               : wmem_strdup_printf(report->scope, "%s-%d", text, partition->index);
+    if (named == NULL || named->ref.is_id) {
+        return wmem_strdup_printf(report->scope, "partition %d of %s", partition->index, text);
+    }
+    return wmem_strdup_printf(report->scope, "%s-%d", text, partition->index);
 }
 
 const char *kafka_describe_duration(const struct kafka_finding_report *report, int64_t duration)

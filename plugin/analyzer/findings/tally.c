@@ -14,7 +14,9 @@ void kafka_tally_add(struct kafka_tally *tally, const struct kafka_occurrence *r
     if (tally->broker != NULL && !kafka_peers_equal(tally->broker, broker)) {
         tally->broker = NULL;
     }
-    tally->partition = tally->partition == partition ? partition : -1;
+    if (tally->partition != partition) {
+        tally->partition = -1;
+    }
     tally->has_other_clients |= tally->client != response->client;
     if (response->exchange == NULL || tally->exchange != response->exchange) {
         tally->count++;
