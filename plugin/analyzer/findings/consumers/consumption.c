@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Builds the state in consumptions.h. Fetch responses update a consumption's position, rewinds and lag trend.
+ * Builds the state in consumption.h. Fetch responses update a consumer's position, rewinds and lag trend.
  * Acknowledged writes and Fetch responses sample the log's end, at most once per MARK_INTERVAL. Commits and offset
  * lookups update the committed offset. If that advances, the time that records waited counts as the usual commit
  * interval, or as a pause if it reaches MIN_PAUSE and PAUSE_FACTOR times that interval. If it falls,
@@ -13,13 +13,14 @@
 #define MAX_TRENDS 8192
 #define MAX_OFFSET (INT64_C(1) << 59)
 
+/* With this spacing, the KAFKA_LOG_MARKS samples of a log reach back at least a minute. */
 #define MARK_INTERVAL (4000 * KAFKA_MILLISECOND)
 
 /* A wait for a commit is unusual if it is this long, and this many times the usual one. */
 #define MIN_PAUSE    (30000 * KAFKA_MILLISECOND)
 #define PAUSE_FACTOR 4
 
-/* A member of a group contacts its coordinator at least this often by default. */
+/* The default heartbeat interval is 5 s with the consumer protocol (KIP-848), and 3 s with the classic one. */
 #define MAX_HEARTBEAT_INTERVAL (5000 * KAFKA_MILLISECOND)
 
 /* A codec is new if this many batches came without it. */
@@ -56,7 +57,7 @@ const struct kafka_group *kafka_consumption_group(const struct kafka_model *mode
         return group;
     }
     group = kafka_fetching_group(model, consumption->connection, consumption->partition);
-    /* A group that appeared later cannot have made the consumption's first fetches. */
+    /* A group that appeared later cannot have made the first fetches. */
     if (group == NULL ||
         kafka_time_between(&consumption->first.time, &group->coordinated.time) > MAX_HEARTBEAT_INTERVAL) {
         return NULL;
@@ -90,7 +91,9 @@ static struct kafka_log_growth *track_log(const struct kafka_consumptions *state
         kafka_lru_get(state->logs, &(struct kafka_key){.partition = input->message.partition});
     const struct kafka_mark *last = &log->marks[(log->count - 1) % KAFKA_LOG_MARKS];
 
-    log->leader = input->kind == WRITE ? &input->message.connection->broker : log->leader;
+    if (input->kind == WRITE) {
+        log->leader = &input->message.connection->broker;
+    }
     if (input->kind == WRITE && input->offset == 0 && log->created.frame == 0) {
         log->created = input->message.at;
     }
@@ -157,8 +160,9 @@ static void track_trend(const struct kafka_consumptions *state, const struct kaf
 static void track_rewind(struct kafka_consumption *consumption, const struct input *input)
 {
     bool is_new_connection = consumption->connection != NULL && consumption->connection != input->message.connection;
+    int64_t expected_offset = consumption->position >= 0 ? consumption->position : consumption->committed.offset;
 
-    if (input->offset < (consumption->position >= 0 ? consumption->position : consumption->committed.offset)) {
+    if (input->offset < expected_offset) {
         consumption->has_reconnected =
             is_new_connection || (consumption->has_reconnected && consumption->rewinds.offset == input->offset);
         consumption->has_moved_on = false;
@@ -170,8 +174,8 @@ static void track_rewind(struct kafka_consumption *consumption, const struct inp
         consumption->repeated_last++;
     }
     if (input->offset < consumption->highest) {
-        consumption->reread =
-            MIN(consumption->reread + MAX(MIN(input->position, consumption->highest) - input->offset, 0), MAX_OFFSET);
+        int64_t overlap = MAX(MIN(input->position, consumption->highest) - input->offset, 0);
+        consumption->reread = MIN(consumption->reread + overlap, MAX_OFFSET);
     }
 }
 
@@ -188,7 +192,9 @@ static void track_delivery(struct kafka_consumption *consumption, const struct i
     consumption->batches += input->batches;
     consumption->codecs |= input->codecs;
     consumption->highest = MAX(consumption->highest, input->position);
-    consumption->data_end = input->data_end >= 0 ? input->data_end : consumption->data_end;
+    if (input->data_end >= 0) {
+        consumption->data_end = input->data_end;
+    }
     consumption->empty.count = 0;
     if (consumption->pending.frame == 0 && has_uncommitted(consumption)) {
         consumption->pending = input->message.at;
@@ -219,7 +225,9 @@ static void track_response(const struct kafka_consumptions *state, struct kafka_
         log->joined_frame = response->at.frame;
     }
     /* Treat a forward jump as a new start, because a member may take back a partition that it read before. */
-    log->joined_frame = input->offset > consumption->position ? response->at.frame : log->joined_frame;
+    if (input->offset > consumption->position) {
+        log->joined_frame = response->at.frame;
+    }
     consumption->is_shared |= is_concurrent(consumption, response);
     if (input->offset >= 0) {
         track_trend(state, consumption, input);
@@ -232,7 +240,9 @@ static void track_response(const struct kafka_consumptions *state, struct kafka_
         }
         consumption->position = input->position;
     }
-    consumption->end_frame = input->end != consumption->end ? response->at.frame : consumption->end_frame;
+    if (input->end != consumption->end) {
+        consumption->end_frame = response->at.frame;
+    }
     consumption->end = input->end;
     consumption->is_in_session = input->is_in_session;
     consumption->client = response->client;
@@ -278,7 +288,9 @@ static void track_lower_commit(struct kafka_consumer *consumer, const struct kaf
     if (consumer->rewind_count == 0 || rewind.origin > consumer->rewind.origin) {
         consumer->rewind = rewind;
     }
-    consumer->rewind_count += consumer->rewound.last.frame != response->at.frame;
+    if (consumer->rewound.last.frame != response->at.frame) {
+        consumer->rewind_count++;
+    }
     kafka_evidence_add(&consumer->rewound, &response->at);
 }
 
@@ -321,14 +333,19 @@ static void track_commit(struct kafka_consumer *consumer, struct kafka_consumpti
                (input->kind != LOOKUP || consumption->committed.offset >= 0)) {
         track_advance(consumer, consumption, input);
     }
-    consumption->committed_since =
-        input->offset != consumption->committed.offset ? input->message.at : consumption->committed_since;
-    consumption->repeated_last = input->offset == consumption->position ? 0 : consumption->repeated_last;
-    consumption->committer = input->kind == COMMIT ? input->message.client : consumption->committer;
+    if (input->offset != consumption->committed.offset) {
+        consumption->committed_since = input->message.at;
+    }
+    if (input->offset == consumption->position) {
+        consumption->repeated_last = 0;
+    }
+    if (input->kind == COMMIT) {
+        consumption->committer = input->message.client;
+    }
     consumption->committed = (struct kafka_mark){input->offset, input->message.at};
-    consumption->first_lag = consumption->first_lag < 0 && consumption->end >= 0
-                                 ? MAX(consumption->end - input->offset, 0)
-                                 : consumption->first_lag;
+    if (consumption->first_lag < 0 && consumption->end >= 0) {
+        consumption->first_lag = MAX(consumption->end - input->offset, 0);
+    }
     consumption->coordinator =
         input->message.exchange->api_key == KAFKA_API_OFFSET_COMMIT ? input->message.connection : NULL;
     if (!has_uncommitted(consumption)) {
@@ -462,7 +479,9 @@ static void add_entry(struct input *input, const struct kafka_record_set *set,
 
     if (input->batches++ == 0) {
         input->codec = codec;
-        input->offset = input->offset >= 0 ? input->offset : is_batch ? entry->batch.base_offset : last;
+        if (input->offset < 0) {
+            input->offset = is_batch ? entry->batch.base_offset : last;
+        }
     }
     input->codecs |= (uint8_t)(1U << codec);
     input->position = kafka_add64(last, 1);

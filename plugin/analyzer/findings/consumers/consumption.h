@@ -125,8 +125,7 @@ void kafka_consumptions_on_set(void *state, const struct kafka_decoded *message,
 /* Returns the first time after `frame` at which the log ended beyond `offset`, or frame 0. `log` may be NULL. */
 struct kafka_frame_time kafka_log_find_growth(const struct kafka_log_growth *log, int64_t offset, uint32_t frame);
 
-/* Returns whether the capture has all messages of the consumption's client after `frame`. The consumption must have
- * fetched. */
+/* Returns whether the capture has all of the client's messages after `frame`. Call it only after a fetch. */
 bool kafka_consumption_is_visible(const struct kafka_consumption *consumption, uint32_t frame);
 
 /* Returns whether the capture would show each commit since consumption->pending, which must be set. */
@@ -136,7 +135,7 @@ bool kafka_consumption_shows_commits(const struct kafka_consumption *consumption
 struct kafka_key kafka_consumer_key(const struct kafka_consumption *consumption);
 
 /*
- * Returns the group of a consumption that has fetched, or NULL if it is unknown. Unlike the consumption's key, this
+ * Returns the consumer's group, or NULL if it is unknown. Call it only after a fetch. Unlike the group in the key, this
  * covers consumers in several groups that share a client ID.
  */
 const struct kafka_group *kafka_consumption_group(const struct kafka_model *model,
@@ -146,8 +145,8 @@ const struct kafka_group *kafka_consumption_group(const struct kafka_model *mode
 const char *kafka_describe_consumer(const struct kafka_finding_report *report, const struct kafka_key *consumer);
 
 /*
- * Iterates like kafka_lru_next(). If a topic's name came too late for the backlog, a consumption has state under both
- * forms. Only one is still updated, and the other is skipped.
+ * Iterates like kafka_lru_next(). If a topic's name came too late for the backlog, there is an entry under both the
+ * name and the ID. Only one is still updated, and the other is skipped.
  */
 const struct kafka_consumption *kafka_consumptions_next(const struct kafka_consumptions *state,
                                                         const struct kafka_consumption *consumption);

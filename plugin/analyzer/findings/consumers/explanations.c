@@ -8,6 +8,7 @@
 
 #include "analyzer/findings/lru.h"
 
+/* Fewer commits of a single record can be chance, as when records arrive one at a time. */
 #define MIN_SINGLE_COMMITS 20
 
 static struct kafka_key key_of(const struct kafka_group *group, const struct kafka_client *client,
@@ -27,7 +28,9 @@ static void explain_records(const struct kafka_finding_report *report, struct ka
         (finding->partition < 0 || finding->partition == consumer->top_partition)) {
         kafka_finding_observe(report, finding, "%" PRId64 " of the %" PRId64 " records fetched are in partition %d",
                               consumer->top_records, consumer->records, consumer->top_partition);
-        finding->advice = finding->advice == KAFKA_ADVICE_LAG_GROWING ? KAFKA_ADVICE_LAG_GROWING_KEY : finding->advice;
+        if (finding->advice == KAFKA_ADVICE_LAG_GROWING) {
+            finding->advice = KAFKA_ADVICE_LAG_GROWING_KEY;
+        }
     }
     if (consumer->single_commits >= MIN_SINGLE_COMMITS && consumer->single_commits > consumer->commits / 2) {
         kafka_finding_observe(report, finding, "%" PRId64 " of its %" PRId64 " commits were for a single record",
@@ -43,8 +46,9 @@ static void explain_members(const struct kafka_finding_report *report, struct ka
     if (group->idle > 0 && group->idle == group->members - 1 && owned > 1) {
         kafka_finding_observe(report, finding, "%s has %u partitions, and no other member in the capture has any",
                               kafka_describe_client(report, group->fullest->client), owned);
-        finding->advice =
-            finding->advice == KAFKA_ADVICE_LAG_GROWING ? KAFKA_ADVICE_LAG_GROWING_ASSIGNOR : finding->advice;
+        if (finding->advice == KAFKA_ADVICE_LAG_GROWING) {
+            finding->advice = KAFKA_ADVICE_LAG_GROWING_ASSIGNOR;
+        }
     } else if (kafka_has_silent_members(group)) {
         kafka_finding_observe(report, finding, "Only %" PRId64 " of its %" PRId64 " members committed in the last %s",
                               group->committing, group->members, kafka_describe_duration(report, group->stable));

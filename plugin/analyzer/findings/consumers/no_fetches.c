@@ -9,6 +9,7 @@
 #include "analyzer/findings/detector.h"
 #include "net/connections.h"
 
+/* A shorter time without a fetch can be a consumer that is processing the records of one poll. */
 #define MIN_DURATION (30000 * KAFKA_MILLISECOND)
 
 struct client {
@@ -54,7 +55,9 @@ static void on_message(void *state, const struct kafka_decoded *message)
         ((struct client *)kafka_lru_get(state, &(struct kafka_key){.client = member->client}))->is_working = true;
     } else if (member != NULL && member->answered.frame == message->info.at.frame) {
         struct client *client = get_client(state, message->sender);
-        client->first = client->member == member ? client->first : message->info.at;
+        if (client->member != member) {
+            client->first = message->info.at;
+        }
         client->member = member;
         client->tcp = message->connection->tcp;
     }

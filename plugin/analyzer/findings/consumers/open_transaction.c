@@ -12,6 +12,7 @@
 #include "history/produce/transaction_log.h"
 #include "model/partitions.h"
 
+/* Shorter waits are normal, because every transaction blocks read_committed consumers until it ends. */
 #define MIN_DURATION (15000 * KAFKA_MILLISECOND)
 
 /* A block that ended with fewer offsets waiting must last twice as long, because a failover delays markers. */
@@ -20,6 +21,7 @@
 /* The default of transaction.timeout.ms. A shorter transaction that commits is routine. */
 #define USUAL_TIMEOUT (60000 * KAFKA_MILLISECOND)
 
+/* A producer has stopped if it is silent for this many times the duration of its previous transaction. */
 #define SILENCE_FACTOR 4
 
 /* The blocks of all connections at one last stable offset. */
@@ -78,7 +80,9 @@ static void add_block(struct partition *partition, const struct kafka_block *blo
     if (stall->block == NULL || offset_of(stall) != block->progress.last_stable_offset) {
         *stall = (struct stall){.block = block};
     }
-    stall->block = block->last.frame > stall->block->last.frame ? block : stall->block;
+    if (block->last.frame > stall->block->last.frame) {
+        stall->block = block;
+    }
     kafka_evidence_add(&stall->evidence, &block->first);
     kafka_evidence_add(&stall->evidence, &block->last);
     if (kafka_evidence_duration(&stall->evidence) >=
@@ -110,13 +114,16 @@ static bool may_be_active(const struct kafka_lru *writes, const struct partition
            kafka_partition_watermark(block->partition, partition->longest.evidence.first.frame).offset;
 }
 
+/* Returns whether the blocking transaction was merely long: it was in use, and committed within its timeout. */
 static bool is_routine(const struct kafka_lru *writes, const struct partition *partition)
 {
-    int64_t timeout = partition->owner != NULL ? partition->owner->history->timeout_ms * KAFKA_MILLISECOND : 0;
+    const struct kafka_transaction *owner = partition->owner;
 
-    return partition->owner != NULL && kafka_transaction_commits(partition->owner) &&
-           may_be_active(writes, partition) &&
-           kafka_evidence_duration(&partition->longest.evidence) < (timeout > 0 ? timeout : USUAL_TIMEOUT);
+    if (owner == NULL || !kafka_transaction_commits(owner) || !may_be_active(writes, partition)) {
+        return false;
+    }
+    int64_t timeout = owner->history->timeout_ms > 0 ? owner->history->timeout_ms * KAFKA_MILLISECOND : USUAL_TIMEOUT;
+    return kafka_evidence_duration(&partition->longest.evidence) < timeout;
 }
 
 /* Returns the nanoseconds that the producer's previous transaction took, or INT64_MAX if that is unknown. */
@@ -124,10 +131,13 @@ static int64_t find_previous_duration(const struct kafka_transaction *transactio
 {
     const struct kafka_transaction *previous = transaction->history->ended;
 
-    return previous != NULL && previous->first_frame < transaction->first_frame && !previous->is_partial &&
-                   !nstime_is_unset(&previous->duration)
-               ? kafka_time_between(&(nstime_t){0}, &previous->duration)
-               : INT64_MAX;
+    if (previous == NULL || previous->first_frame >= transaction->first_frame) {
+        return INT64_MAX;
+    }
+    if (previous->is_partial || nstime_is_unset(&previous->duration)) {
+        return INT64_MAX;
+    }
+    return kafka_time_between(&(nstime_t){0}, &previous->duration);
 }
 
 /* Returns whether the producer stopped, or the transaction exceeded its timeout, and describes that. */
@@ -167,6 +177,15 @@ static bool describe_fault(const struct kafka_finding_report *report, struct kaf
     return false;
 }
 
+/* Returns the end of the sentence "The transaction ...". */
+static const char *describe_outcome(const struct partition *partition)
+{
+    if (partition->owner != NULL && kafka_transaction_commits(partition->owner)) {
+        return "was then committed";
+    }
+    return partition->longest.block->end_frame != 0 ? "then ended" : "was not seen to end";
+}
+
 static void add_finding(struct kafka_finding_report *report, const struct kafka_lru *writes,
                         const struct partition *partition)
 {
@@ -189,11 +208,12 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
         kafka_finding_observe(report, finding, "Consumers also waited on %s",
                               kafka_describe_count(report, partition->others, "other partition"));
     }
-    kafka_finding_observe(report, finding, "The transaction%s%s %s", partition->owner != NULL ? " of " : "",
-                          partition->owner != NULL ? partition->owner->history->id : "",
-                          partition->owner != NULL && kafka_transaction_commits(partition->owner) ? "was then committed"
-                          : block->end_frame != 0                                                 ? "then ended"
-                                                  : "was not seen to end");
+    if (partition->owner != NULL) {
+        kafka_finding_observe(report, finding, "The transaction of %s %s", partition->owner->history->id,
+                              describe_outcome(partition));
+    } else {
+        kafka_finding_observe(report, finding, "The transaction %s", describe_outcome(partition));
+    }
     if (describe_fault(report, finding, writes, partition)) {
         finding->advice = KAFKA_ADVICE_OPEN_TRANSACTION_ABANDONED;
     } else {
@@ -201,7 +221,9 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
     }
     finding->offset = offset_of(stall);
     finding->count = waiting;
-    kafka_evidence_add_frame(&finding->evidence, partition->owner != NULL ? partition->owner->first_frame : 0);
+    if (partition->owner != NULL) {
+        kafka_evidence_add_frame(&finding->evidence, partition->owner->first_frame);
+    }
     kafka_evidence_add_frame(&finding->evidence, block->end_frame);
 }
 

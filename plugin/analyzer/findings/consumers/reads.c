@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Evaluates the state in consumptions.h. Besides stalls (stalls.c), it reports:
+ * Evaluates the state in consumption.h. Besides stalls (stalls.c), it reports:
  * - Growing lag, unless lag_growing.c reported it: the fetch lag rises steadily (trend.c), or the committed lag has
  *   doubled and the commits trail the log by MIN_TRAIL.
- * - New partitions: the first write came MIN_HEAD_START or more after the consumer started, and neither a consumption
- * nor a rebalance followed for at least MIN_UNNOTICED.
+ * - New partitions: the first write came MIN_HEAD_START or more after the consumer started, and neither a fetch nor
+ *   a rebalance followed for at least MIN_UNNOTICED.
  * - Reread records: a group that rebalanced and never advanced a commit received MIN_REREAD offsets again, or a group's
  *   restarts repeated the last record MIN_REPEATED_LAST times.
  * - Committed offsets that went backward.
@@ -12,7 +12,7 @@
 #include "analyzer/findings/consumers/stalls.h"
 #include "model/partitions.h"
 
-#define MIN_REREAD        20 /* offsets */
+#define MIN_REREAD        20 /* offsets; a single restart can repeat a few */
 #define MIN_REPEATED_LAST 4  /* a restart may happen to interrupt the last record of a partition */
 
 /* A lag of few offsets counts if it has doubled, and the commits trail the log by this time. */
@@ -70,7 +70,7 @@ static void report_rewind(struct kafka_finding_report *report, const struct kafk
     finding->count = consumer->rewind_count;
 }
 
-/* Returns whether a group rebalanced after a consumption began, and never advanced a commit. */
+/* Returns whether a group rebalanced after it began to read the partition, and never advanced a commit. */
 static bool restarts_without_commit(const struct kafka_consumptions *state, const struct kafka_group *group,
                                     const struct kafka_consumption *consumption)
 {
@@ -111,10 +111,28 @@ static void report_reread(const struct kafka_consumptions *state, struct kafka_f
                           MAX(topic->reread, topic->repeated_last), kafka_describe_topic(report, subject.topic));
     kafka_finding_observe(report, finding, "%s went back to them after it rejoined",
                           kafka_describe_client(report, consumption->client));
-    finding->advice = is_off_by_one ? KAFKA_ADVICE_RECORDS_REREAD_OFF_BY_ONE : finding->advice;
+    if (is_off_by_one) {
+        finding->advice = KAFKA_ADVICE_RECORDS_REREAD_OFF_BY_ONE;
+    }
     finding->severity = consumption->rewinds.count > 1 ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->offset = consumption->rewinds.offset;
     finding->count = MAX(topic->reread, topic->repeated_last);
+}
+
+/*
+ * Returns the time of the consumer's first fetch from a partition, or of the first write to it if that came later.
+ * Otherwise, the partitions of a new topic would look as if they had been added, although they all start at once.
+ */
+static const struct kafka_frame_time *find_reading_start(const struct kafka_consumptions *state,
+                                                         const struct kafka_consumption *consumption)
+{
+    const struct kafka_log_growth *log =
+        kafka_lru_find(state->logs, &(struct kafka_key){.partition = consumption->partition});
+
+    if (log != NULL && log->created.frame > consumption->first.frame) {
+        return &log->created;
+    }
+    return &consumption->first;
 }
 
 /* Returns the log of a partition that was first written well after the consumer started and is unread, or NULL. */
@@ -125,20 +143,39 @@ static const struct kafka_log_growth *find_new_log(const struct kafka_consumptio
     const struct kafka_group *group = kafka_lru_key(consumption)->group;
     const struct kafka_log_growth *log = kafka_lru_find(state->logs, &(struct kafka_key){.partition = partition});
 
-    if (log == NULL || log->created.frame == 0 || log->joined_frame != 0 ||
-        (group != NULL && group->changed.frame > log->created.frame)) {
+    if (log == NULL || log->created.frame == 0 || log->joined_frame != 0) {
         return NULL;
     }
-    /* Measure from the first write to the consumption's partition if later: a new topic's partitions all start at once.
-     */
-    const struct kafka_log_growth *old =
-        kafka_lru_find(state->logs, &(struct kafka_key){.partition = consumption->partition});
-    const struct kafka_frame_time *settled =
-        old != NULL && old->created.frame > consumption->first.frame ? &old->created : &consumption->first;
-    return consumption->position > 0 && kafka_time_between(&settled->time, &log->created.time) >= MIN_HEAD_START &&
-                   kafka_time_between(&log->created.time, &consumption->seen.time) >= MIN_UNNOTICED
-               ? log
-               : NULL;
+    bool has_rebalanced_since = group != NULL && group->changed.frame > log->created.frame;
+    if (has_rebalanced_since) {
+        return NULL;
+    }
+    const struct kafka_frame_time *start = find_reading_start(state, consumption);
+    bool is_added_later =
+        consumption->position > 0 && kafka_time_between(&start->time, &log->created.time) >= MIN_HEAD_START;
+    bool is_overlooked = kafka_time_between(&log->created.time, &consumption->seen.time) >= MIN_UNNOTICED;
+    return is_added_later && is_overlooked ? log : NULL;
+}
+
+/* Returns a partition of a topic under its name or its ID, or NULL if it has not appeared under either. */
+static const struct kafka_partition *find_partition(const struct kafka_partition *wanted)
+{
+    const struct kafka_topic_forms forms = kafka_topic_forms(wanted->topic);
+
+    for (unsigned i = 0; i < forms.count; i++) {
+        const struct kafka_partition *partition = kafka_partition_in(wanted, forms.all[i]);
+        if (partition != NULL) {
+            return partition;
+        }
+    }
+    return NULL;
+}
+
+/* Returns whether a group uses the classic protocol, and the capture has as many members as its leader was told of. */
+static bool shows_all_members(const struct kafka_group *group)
+{
+    return group != NULL && group->type == KAFKA_GROUP_CLASSIC &&
+           kafka_list_count(group->roster) <= group->active.length;
 }
 
 /* Reports new partitions that are not read. Any captured member would have seen a rebalance that assigned them. */
@@ -154,11 +191,7 @@ static void report_new_partitions(const struct kafka_consumptions *state, struct
     for (int32_t i = 1; i <= MAX_NEW_PARTITIONS && consumption->partition->index <= INT32_MAX - i; i++) {
         const struct kafka_partition wanted = {consumption->partition->topic,
                                                .index = consumption->partition->index + i};
-        const struct kafka_topic_forms forms = kafka_topic_forms(wanted.topic);
-        const struct kafka_partition *partition = NULL;
-        for (unsigned form = 0; form < forms.count && partition == NULL; form++) {
-            partition = kafka_partition_in(&wanted, forms.all[form]);
-        }
+        const struct kafka_partition *partition = find_partition(&wanted);
         const struct kafka_log_growth *log = partition != NULL ? find_new_log(state, consumption, partition) : NULL;
         if (log != NULL) {
             count++;
@@ -177,11 +210,8 @@ static void report_new_partitions(const struct kafka_consumptions *state, struct
         kafka_describe_topic(report, subject.topic));
     kafka_finding_observe(report, finding, "In %s, %" PRId64 " offsets were written there, and no rebalance followed",
                           kafka_describe_duration(report, kafka_evidence_duration(&evidence)), unread);
-    finding->severity = subject.group != NULL && subject.group->type == KAFKA_GROUP_CLASSIC &&
-                                kafka_list_count(subject.group->roster) <= subject.group->active.length &&
-                                kafka_evidence_duration(&evidence) >= 2 * MIN_UNNOTICED
-                            ? KAFKA_FINDING_WARNING
-                            : KAFKA_FINDING_NOTE;
+    bool is_lasting = kafka_evidence_duration(&evidence) >= 2 * MIN_UNNOTICED;
+    finding->severity = is_lasting && shows_all_members(subject.group) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     finding->count = unread;
     finding->advice = KAFKA_ADVICE_UNASSIGNED_PARTITIONS_NEW;
 }
@@ -197,17 +227,33 @@ static void report_topics(const struct kafka_consumptions *state, struct kafka_f
             continue;
         }
         struct topic *topic = kafka_lru_get(topics, &key);
-        topic->last =
-            topic->last == NULL || each->partition->index > topic->last->partition->index ? each : topic->last;
-        topic->most_reread =
-            topic->most_reread == NULL || each->reread > topic->most_reread->reread ? each : topic->most_reread;
+        if (topic->last == NULL || each->partition->index > topic->last->partition->index) {
+            topic->last = each;
+        }
+        if (topic->most_reread == NULL || each->reread > topic->most_reread->reread) {
+            topic->most_reread = each;
+        }
         topic->repeated_last += each->repeated_last;
-        topic->reread = kafka_add64(topic->reread, each->is_shared ? 0 : each->reread);
+        if (!each->is_shared) {
+            topic->reread = kafka_add64(topic->reread, each->reread);
+        }
     }
     for (const struct topic *each = NULL; (each = kafka_lru_next(topics, each)) != NULL;) {
         report_new_partitions(state, report, each);
         report_reread(state, report, each);
     }
+}
+
+/* Returns whether a consumer commits well within MIN_TRAIL, in any partition. `consumer` may be NULL. */
+static bool commits_often(const struct kafka_consumer *consumer)
+{
+    if (consumer == NULL) {
+        return false;
+    }
+    if (consumer->commit_interval > 0 && consumer->commit_interval < MIN_TRAIL) {
+        return true;
+    }
+    return consumer->longest_gap > 0 && consumer->longest_gap < MIN_TRAIL / 2;
 }
 
 /* Reports commits that trail the log by MIN_TRAIL. On a quiet topic, that lag may be too small for a trend. */
@@ -220,8 +266,9 @@ static void report_trailing(const struct kafka_consumptions *state, struct kafka
             kafka_lru_find(state->logs, &(struct kafka_key){.partition = each->partition}), each->committed.offset, 0);
         int64_t lag = each->end - each->committed.offset;
         int64_t trail = kafka_time_between(&written.time, &each->committed_since.time);
-        if (each->first_lag < 0 || lag < 2 * each->first_lag + MIN_SMALL_LAG || written.frame == 0 ||
-            trail < MIN_TRAIL || !kafka_lru_add(reported, &key)) {
+        bool has_doubled = each->first_lag >= 0 && lag >= 2 * each->first_lag + MIN_SMALL_LAG;
+        bool is_trailing = written.frame != 0 && trail >= MIN_TRAIL;
+        if (!has_doubled || !is_trailing || !kafka_lru_add(reported, &key)) {
             continue;
         }
         const struct kafka_key subject = {.partition = each->partition, .client = each->client, .group = key.group};
@@ -233,11 +280,8 @@ static void report_trailing(const struct kafka_consumptions *state, struct kafka
             kafka_describe_consumer(report, &subject), kafka_describe_duration(report, trail),
             kafka_describe_partition(report, each->partition));
         kafka_finding_observe(report, finding, "Its lag grew from %" PRId64 " to %" PRId64, each->first_lag, lag);
-        /* Warn only if the consumer commits often, in any partition, because long batches also cause lag. */
-        const struct kafka_consumer *consumer = kafka_lru_find(state->consumers, &key);
-        bool is_steady =
-            consumer != NULL && ((consumer->commit_interval > 0 && consumer->commit_interval < MIN_TRAIL) ||
-                                 (consumer->longest_gap > 0 && consumer->longest_gap < MIN_TRAIL / 2));
+        /* Warn only if the consumer commits often, because long batches also cause lag. */
+        bool is_steady = commits_often(kafka_lru_find(state->consumers, &key));
         finding->severity =
             is_steady && lag - each->first_lag >= KAFKA_MIN_LAG_GROWTH ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
         finding->count = lag;

@@ -61,7 +61,9 @@ static void track_response(struct partition *partition, const struct kafka_decod
         if (range->first < 0 || range->last < range->first) {
             continue;
         }
-        partition->held = partition->held.frame != 0 ? partition->held : *now;
+        if (partition->held.frame == 0) {
+            partition->held = *now;
+        }
         if (range->delivery_count > 1) {
             partition->redelivered = kafka_add64(partition->redelivered, kafka_add64(range->last - range->first, 1));
             kafka_evidence_add(&partition->evidence, now);
@@ -104,11 +106,21 @@ static int64_t held_for(const struct kafka_finding_report *report, const struct 
     return partition->held.frame != 0 ? kafka_time_between(&partition->held.time, &report->history->tcp->last_time) : 0;
 }
 
+/* Scores a partition. Failed acknowledgments weigh most, then held records, deliveries and any other evidence. */
 static int rank(const struct kafka_finding_report *report, const struct partition *partition)
 {
-    return (partition->failures > 0 ? 4 * INT16_MAX : 0) +
-           (held_for(report, partition) > LOCK_DURATION ? 2 * INT16_MAX : 0) + 2 * partition->deliveries +
-           (partition->evidence.count > 0);
+    int score = 2 * partition->deliveries;
+
+    if (partition->failures > 0) {
+        score += 4 * INT16_MAX;
+    }
+    if (held_for(report, partition) > LOCK_DURATION) {
+        score += 2 * INT16_MAX;
+    }
+    if (partition->evidence.count > 0) {
+        score++;
+    }
+    return score;
 }
 
 static const char *describe_failures(const struct kafka_finding_report *report, const struct group *group)
@@ -151,20 +163,21 @@ static void report_group(struct kafka_finding_report *report, const struct group
     const char *client = kafka_describe_client(report, worst->client);
     const char *partition = kafka_describe_partition(report, subject.partition);
     finding->count = failed;
-    finding->advice = is_stalled            ? KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED
-                      : worst->failures > 0 ? KAFKA_ADVICE_RECORDS_REREAD_LOCK
-                                            : KAFKA_ADVICE_RECORDS_REREAD_SHARE;
-    if (!is_stalled) {
+    if (is_stalled) {
+        finding->advice = KAFKA_ADVICE_CONSUMER_STALLED_UNCOMMITTED;
+    } else {
+        finding->advice = worst->failures > 0 ? KAFKA_ADVICE_RECORDS_REREAD_LOCK : KAFKA_ADVICE_RECORDS_REREAD_SHARE;
         kafka_finding_observe(report, finding, "%s", describe_failures(report, group));
     }
-    finding->severity = is_harmed || (failed >= MIN_RECORDS && failed > group->acquired / 2) ? KAFKA_FINDING_WARNING
-                                                                                             : KAFKA_FINDING_NOTE;
+    bool mostly_fails = failed >= MIN_RECORDS && failed > group->acquired / 2;
+    finding->severity = is_harmed || mostly_fails ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     if (worst->failures > 0) {
+        const char *delay = "";
+        if (worst->late > 0) {
+            delay = wmem_strdup_printf(report->scope, " after %s", kafka_describe_duration(report, worst->late));
+        }
         kafka_finding_observe(report, finding, "%s acknowledged records of %s%s, and got INVALID_RECORD_STATE", client,
-                              partition,
-                              worst->late > 0 ? wmem_strdup_printf(report->scope, " after %s",
-                                                                   kafka_describe_duration(report, worst->late))
-                                              : "");
+                              partition, delay);
     } else if (is_held) {
         kafka_evidence_add(&finding->evidence, &worst->held);
         finding->evidence.last.time = report->history->tcp->last_time;
@@ -185,7 +198,9 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
         const struct kafka_key *key = kafka_lru_key(each);
         const struct kafka_progress progress = kafka_group_progress(report->history->model, key->group, key->partition);
         struct group *group = kafka_lru_get(groups, &(struct kafka_key){.group = key->group});
-        group->worst = group->worst == NULL || rank(report, each) > rank(report, group->worst) ? each : group->worst;
+        if (group->worst == NULL || rank(report, each) > rank(report, group->worst)) {
+            group->worst = each;
+        }
         group->acquired = kafka_add64(group->acquired, progress.acquired);
         group->redelivered = kafka_add64(group->redelivered, each->redelivered);
         group->released = kafka_add64(group->released, progress.released);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds consumers that do not advance. For each consumption (one consumer in one partition), find_facts() determines
- * its status at the end of the capture, and how long it has gone without fetching or committing. decide() then takes
- * the first rule whose condition holds and whose period is long enough. Most rules exempt a consumption whose status is
- * UNCERTAIN, as after missing messages. Some exempt short jobs, or consumers whose commits still advance. Each consumer
- * gets one finding, for the partition with the strongest symptom and, among those, the longest period.
+ * Finds consumers that do not advance. For each consumer in each partition, find_facts() determines its status at the
+ * end of the capture, and how long it has gone without fetching or committing. decide() then takes the first rule whose
+ * condition holds and whose period is long enough. Most rules do not apply if the status is UNCERTAIN, as after missing
+ * messages. Some exempt short jobs, or consumers whose commits still advance. Each consumer gets one finding, for the
+ * partition with the strongest symptom and, among those, the longest period.
  */
 #include "analyzer/findings/consumers/stalls.h"
 
@@ -16,15 +16,16 @@
 #define SECOND (1000 * KAFKA_MILLISECOND)
 
 #define MIN_STUCK (10 * SECOND) /* of fetching without progress */
-#define MIN_STALL (20 * SECOND)
+#define MIN_STALL (20 * SECOND) /* four times the default of auto.commit.interval.ms */
 
 /* The commit deadline if the usual commit interval is unknown. Kafka Streams commits every 30 s. */
 #define MIN_UNCOMMITTED (40 * SECOND)
-#define INTERVAL_FACTOR 3
+#define INTERVAL_FACTOR 3 /* times the usual interval, so that one missed commit is not a stall */
 
 /* A consumer that starts during the capture and ends sooner is a job or a tool. */
 #define MIN_LIFETIME (30 * SECOND)
 
+/* One or two empty responses or rewinds at an offset can be an ordinary retry. */
 #define MIN_RESPONSES 3
 #define MIN_REWINDS   3
 
@@ -36,7 +37,7 @@ struct period {
     int64_t duration; /* 0 if there is no such period */
 };
 
-/* What is true of a consumption at the end of the capture. */
+/* What is true of a consumer in one partition at the end of the capture. */
 struct facts {
     enum status {
         COMMITS_ONLY, /* it was never seen to fetch the partition */
@@ -45,7 +46,7 @@ struct facts {
         GONE,         /* the consumer has stopped */
         RUNNING,
     } status;
-    const struct kafka_client *owner; /* that should fetch the partition instead of the consumption's client, or NULL */
+    const struct kafka_client *owner; /* that should fetch the partition instead of the last fetcher, or NULL */
     bool is_retrying;                 /* it has not passed the offset that it returns to, and is not a tool */
     bool is_working;                  /* its commits advance */
     bool is_waiting;                  /* for the response to a Fetch request */
@@ -110,13 +111,13 @@ static const struct kafka_log_growth *find_log(const struct context *context)
     return kafka_lru_find(context->state->logs, &(struct kafka_key){.partition = context->consumption->partition});
 }
 
-/* Returns since when the log has had records that the consumption did not ask for, or frame 0. */
+/* Returns since when the log has had records that the consumer did not ask for, or frame 0. */
 static struct kafka_frame_time find_unread(const struct context *context)
 {
     const struct kafka_consumption *consumption = context->consumption;
     const struct kafka_log_growth *log = find_log(context);
 
-    /* Exempt a consumption without a group if another consumer began later, because that one may have taken over. */
+    /* Exempt a consumer without a group if another one began later, because that one may have taken over. */
     if (log == NULL || consumption->position < 0 ||
         (context->group == NULL && log->joined_frame > consumption->seen.frame)) {
         return (struct kafka_frame_time){0};
@@ -137,9 +138,11 @@ static bool has_stopped(const struct context *context)
     if (newest != NULL) {
         return age(context, &newest->answered) >= MIN_STALL;
     }
-    return (context->group != NULL && context->group->type != KAFKA_GROUP_UNKNOWN) ||
-           (kafka_tcp_close_info(context->consumption->connection).frame != 0 &&
-            age(context, &context->consumer->fetched) >= MIN_STALL);
+    if (context->group != NULL && context->group->type != KAFKA_GROUP_UNKNOWN) {
+        return true; /* The group has no members left. */
+    }
+    bool has_disconnected = kafka_tcp_close_info(context->consumption->connection).frame != 0;
+    return has_disconnected && age(context, &context->consumer->fetched) >= MIN_STALL;
 }
 
 static bool is_job(const struct context *context)
@@ -183,7 +186,7 @@ static bool is_working(const struct context *context)
     return advanced->frame != 0 && age(context, advanced) < MIN_STALL && consumption->end > consumption->position;
 }
 
-/* Returns since when the consumption should have fetched the partition, or frame 0. */
+/* Returns since when the consumer should have fetched the partition, or frame 0. */
 static struct kafka_frame_time find_unfetched(const struct context *context)
 {
     const struct kafka_consumption *consumption = context->consumption;
@@ -200,25 +203,40 @@ static struct kafka_frame_time find_unfetched(const struct context *context)
     return since;
 }
 
-/* Returns the period in which the consumption kept fetching at a high watermark that was below acknowledged writes. */
+/* Returns whether writes and reads use the same broker or host. Another cluster may have the same topic name. */
+static bool fetches_from_leader(const struct kafka_consumption *consumption, const struct kafka_log_growth *log)
+{
+    const struct kafka_broker_peer *broker = &consumption->connection->broker;
+
+    if (log->leader == NULL) {
+        return false;
+    }
+    return kafka_peers_equal(log->leader, broker) || log->leader->known.host == broker->known.host;
+}
+
+/* Returns whether the consumer has read up to the latest high watermark in the capture. */
+static bool is_at_watermark(const struct kafka_consumption *consumption)
+{
+    return consumption->position == consumption->end &&
+           kafka_partition_watermark(consumption->partition, UINT32_MAX).offset == consumption->end;
+}
+
+/* Returns the period in which the consumer kept fetching at a high watermark that was below acknowledged writes. */
 static struct period find_hidden(const struct context *context)
 {
     const struct kafka_consumption *consumption = context->consumption;
-    const struct kafka_frame_time since =
-        kafka_log_find_growth(find_log(context), consumption->end, consumption->end_frame);
     const struct kafka_connection *connection = consumption->connection;
-    bool is_polled = consumption->is_in_session && consumption->forgotten.frame == 0 &&
-                     connection->full_fetch_frame <= consumption->seen.frame;
-    int64_t duration = kafka_time_between(&since.time, is_polled ? &connection->fetch_time : &consumption->seen.time);
     const struct kafka_log_growth *log = find_log(context);
-    /* Require the same broker or host for writes and reads, because another cluster may have the same topic name. */
-    bool is_hidden = since.frame != 0 && log->leader != NULL &&
-                     (kafka_peers_equal(log->leader, &connection->broker) ||
-                      log->leader->known.host == connection->broker.known.host) &&
-                     consumption->position == consumption->end &&
-                     kafka_partition_watermark(consumption->partition, UINT32_MAX).offset == consumption->end;
+    const struct kafka_frame_time since = kafka_log_find_growth(log, consumption->end, consumption->end_frame);
 
-    return (struct period){since, is_hidden ? duration : 0};
+    if (since.frame == 0 || !fetches_from_leader(consumption, log) || !is_at_watermark(consumption)) {
+        return (struct period){since, 0};
+    }
+    /* Each request of a fetch session covers the partition, even if the response omits it. */
+    bool is_still_in_session = consumption->is_in_session && consumption->forgotten.frame == 0 &&
+                               connection->full_fetch_frame <= consumption->seen.frame;
+    const nstime_t *last_fetch = is_still_in_session ? &connection->fetch_time : &consumption->seen.time;
+    return (struct period){since, kafka_time_between(&since.time, last_fetch)};
 }
 
 /* Returns whether the partition has a new leader whose traffic with the client may be missing from the capture. */
@@ -309,6 +327,9 @@ static struct facts find_facts(const struct context *context)
 static struct stall decide(const struct kafka_consumption *consumption, const struct facts facts)
 {
     int64_t resume_offset = consumption->committed.offset >= 0 ? consumption->committed.offset : consumption->position;
+    bool may_have_finished = facts.is_job || facts.is_replaced;
+    bool has_left_work = facts.status == GONE && facts.has_work;
+    bool should_fetch = facts.status == RUNNING && !facts.is_waiting && !facts.is_working && !facts.may_have_released;
     const struct rule {
         enum symptom symptom;
         bool condition;
@@ -322,11 +343,9 @@ static struct stall decide(const struct kafka_consumption *consumption, const st
          MIN_STUCK, consumption->rewinds.offset},
         {IGNORED, facts.status == COMMITS_ONLY, facts.ignored, MIN_STALL, resume_offset},
         {IGNORED, facts.status == REASSIGNED && !facts.is_working, facts.reassigned, MIN_STALL, resume_offset},
-        {STOPPED, facts.status == GONE && facts.has_work && (facts.is_at_codec || !(facts.is_job || facts.is_replaced)),
-         facts.silent, MIN_STALL, resume_offset},
+        {STOPPED, has_left_work && (facts.is_at_codec || !may_have_finished), facts.silent, MIN_STALL, resume_offset},
         {HIDDEN, facts.status == RUNNING, facts.hidden, MIN_STALL, consumption->end},
-        {UNFETCHED, facts.status == RUNNING && !facts.is_waiting && !facts.is_working && !facts.may_have_released,
-         facts.unfetched, MIN_STALL + facts.max_wait, resume_offset},
+        {UNFETCHED, should_fetch, facts.unfetched, MIN_STALL + facts.max_wait, resume_offset},
         {UNCOMMITTED, facts.status == RUNNING, facts.uncommitted, facts.commit_deadline, consumption->committed.offset},
         {PAUSED, consumption->pause.count > 0, period_of(&consumption->pause), 0, consumption->pause.offset},
     };
@@ -402,6 +421,16 @@ static void explain(struct kafka_finding_report *report, struct kafka_finding *f
     }
 }
 
+/* Returns the words of the title between the consumer and the partition, such as "stayed at offset 7 of". */
+static const char *describe_stall(const struct kafka_finding_report *report, const struct stall *stall)
+{
+    if (stall->offset < 0) {
+        return "did not advance its commit on";
+    }
+    const char *verb = stall->symptom <= UNCOMMITTED ? "did not commit past" : "stayed at";
+    return wmem_strdup_printf(report->scope, "%s offset %" PRId64 " of", verb, stall->offset);
+}
+
 static void add_finding(struct kafka_finding_report *report, const struct stall *stall)
 {
     const struct kafka_consumption *consumption = stall->consumption;
@@ -413,20 +442,19 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
 
     kafka_evidence_add(&evidence, &stall->period.since);
     kafka_evidence_add(&evidence, stall->symptom == PAUSED ? &consumption->pause.last : &consumption->seen);
-    struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence, "%s %s %s for %s",
-        kafka_describe_consumer(report, &subject),
-        offset < 0 ? "did not advance its commit on"
-                   : wmem_strdup_printf(report->scope, "%s offset %" PRId64 " of",
-                                        stall->symptom <= UNCOMMITTED ? "did not commit past" : "stayed at", offset),
-        kafka_describe_partition(report, consumption->partition),
-        kafka_describe_duration(report, stall->period.duration));
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_CONSUMER_STALLED, &subject, &evidence, "%s %s %s for %s",
+                          kafka_describe_consumer(report, &subject), describe_stall(report, stall),
+                          kafka_describe_partition(report, consumption->partition),
+                          kafka_describe_duration(report, stall->period.duration));
     finding->severity = KAFKA_FINDING_NOTE;
     finding->offset = offset;
     finding->count = stall->others + 1;
-    finding->broker = consumption->connection != NULL
-                          ? kafka_finding_broker_id(report, &consumption->connection->broker)
-                          : MAX(kafka_partition_leadership(consumption->partition)->leader, -1);
+    if (consumption->connection != NULL) {
+        finding->broker = kafka_finding_broker_id(report, &consumption->connection->broker);
+    } else {
+        finding->broker = MAX(kafka_partition_leadership(consumption->partition)->leader, -1);
+    }
     if (stall->symptom != PAUSED) {
         finding->evidence.last.time = report->history->tcp->last_time;
     }

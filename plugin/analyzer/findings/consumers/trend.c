@@ -11,7 +11,7 @@
 
 #define INTERVAL      (1000 * KAFKA_MILLISECOND)
 #define MAX_DOUBLINGS 20
-#define MIN_DURATION  (15000 * KAFKA_MILLISECOND)
+#define MIN_DURATION  (15000 * KAFKA_MILLISECOND) /* a shorter rise can be a burst of writes */
 #define QUARTERS      4
 #define TENTHS        10
 
@@ -68,20 +68,33 @@ static bool is_outpacing(const struct kafka_lag_sample *start, const struct kafk
            written * (double)kafka_time_between(&peak->at.time, &latest->at.time);
 }
 
+/* Returns whether the lag has fallen since the peak, or may have, because much of the growth is only assumed. */
+static bool may_have_recovered(const struct kafka_lag_sample *start, const struct kafka_lag_sample *peak,
+                               const struct kafka_lag_sample *latest)
+{
+    int64_t growth = peak->growth - start->growth;
+    int64_t fall = peak->growth - latest->growth;
+
+    if (fall > growth / QUARTERS || fall + peak->assumed > growth / 2) {
+        return true;
+    }
+    return fall + latest->assumed > growth / 2 && is_outpacing(start, peak, latest);
+}
+
 const struct kafka_lag_sample *kafka_trend_find_rise(const struct kafka_trend *trend)
 {
     const struct kafka_lag_sample *peak = trend->troughs;
 
     for (unsigned i = 1; i < trend->count; i++) {
-        peak = trend->troughs[i].growth > peak->growth ? &trend->troughs[i] : peak;
+        if (trend->troughs[i].growth > peak->growth) {
+            peak = &trend->troughs[i];
+        }
     }
     for (const struct kafka_lag_sample *start = trend->troughs; peak - start >= QUARTERS - 1; start++) {
         int64_t growth = peak->growth - start->growth;
         bool is_large = growth >= KAFKA_MIN_LAG_GROWTH && growth >= (peak->consumed - start->consumed) / TENTHS;
-        int64_t fall = peak->growth - trend->latest.growth;
-        bool has_recovered = fall > growth / QUARTERS || fall + peak->assumed > growth / 2 ||
-                             (fall + trend->latest.assumed > growth / 2 && is_outpacing(start, peak, &trend->latest));
-        if (is_large && !has_recovered && kafka_time_between(&start->at.time, &peak->at.time) >= MIN_DURATION &&
+        bool is_lasting = kafka_time_between(&start->at.time, &peak->at.time) >= MIN_DURATION;
+        if (is_large && is_lasting && !may_have_recovered(start, peak, &trend->latest) &&
             rises_throughout(start, (unsigned)(peak - start) + 1, growth / TENTHS)) {
             return start;
         }
