@@ -97,7 +97,9 @@ static void report_findings(const void *context, struct kafka_finding_report *re
         kafka_finding_observe(report, finding, "%s fetched them with %s, and then their abort marker",
                               kafka_describe_client(report, subject.client),
                               each->reads_committed ? "read_committed" : "read_uncommitted");
-        finding->advice = each->reads_committed ? finding->advice : KAFKA_ADVICE_ABORTED_RECORDS_DELIVERED_UNCOMMITTED;
+        if (!each->reads_committed) {
+            finding->advice = KAFKA_ADVICE_ABORTED_RECORDS_DELIVERED_UNCOMMITTED;
+        }
         finding->count = each->count;
         finding->severity = each->reads_committed ? KAFKA_FINDING_ERROR : KAFKA_FINDING_NOTE;
     }

@@ -113,39 +113,60 @@ static void report_log_defect(struct kafka_finding_report *report, const struct 
     finding->count = corruption->count;
 }
 
+/* Returns where the batches came from: their producer, the broker that returned them, or a log file. */
+static const char *describe_source(const struct kafka_finding_report *report, const struct corruption *corruption)
+{
+    const struct kafka_client *producer = kafka_lru_key(corruption)->client;
+
+    if (producer != NULL) {
+        return kafka_describe_client(report, producer);
+    }
+    if (corruption->broker != NULL) {
+        return kafka_describe_broker(report, corruption->broker);
+    }
+    return "the log file";
+}
+
+static void report_bad_batches(struct kafka_finding_report *report, const struct corruption *corruption)
+{
+    const struct kafka_key *key = kafka_lru_key(corruption);
+    const char *source = describe_source(report, corruption);
+    const char *position = "";
+    bool is_single = corruption->count == 1;
+    struct kafka_finding *finding =
+        kafka_finding_add(report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence,
+                          "%" PRId64 " %s of %s %s corrupt", corruption->count, is_single ? "batch" : "batches",
+                          kafka_describe_partition(report, key->partition), is_single ? "is" : "are");
+
+    if (corruption->offset >= 0) {
+        position = wmem_strdup_printf(report->scope, " at offset %" PRId64, corruption->offset);
+    }
+    kafka_finding_observe(report, finding, "In the %s from %s%s, %s", is_single ? "batch" : "first batch", source,
+                          position, corruption->reason);
+    if (!kafka_clause_is_empty(&corruption->mistake)) {
+        kafka_finding_explain(report, finding, "%s", kafka_capitalize(report, corruption->mistake.text));
+        finding->advice = KAFKA_ADVICE_CORRUPT_BATCH_ENCODER;
+    } else if (key->client != NULL) {
+        finding->advice = KAFKA_ADVICE_CORRUPT_BATCH_PRODUCED;
+    } else if (corruption->broker == NULL) {
+        finding->advice = KAFKA_ADVICE_CORRUPT_BATCH_FILE;
+    }
+    finding->offset = corruption->offset;
+    finding->count = corruption->count;
+    finding->broker = kafka_finding_broker_id(report, corruption->broker);
+    finding->error = KAFKA_ERROR_CORRUPT_MESSAGE;
+}
+
 static void report_corruption(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;
 
-    for (const struct corruption *corruption = NULL;
-         (corruption = kafka_lru_next(state->by_source, corruption)) != NULL;) {
-        const struct kafka_key *key = kafka_lru_key(corruption);
-        if (key->category != BAD_BATCH) {
-            report_log_defect(report, corruption);
-            continue;
+    for (const struct corruption *each = NULL; (each = kafka_lru_next(state->by_source, each)) != NULL;) {
+        if (kafka_lru_key(each)->category == BAD_BATCH) {
+            report_bad_batches(report, each);
+        } else {
+            report_log_defect(report, each);
         }
-        const char *source = key->client != NULL          ? kafka_describe_client(report, key->client)
-                             : corruption->broker != NULL ? kafka_describe_broker(report, corruption->broker)
-                                                          : "the log file";
-        struct kafka_finding *finding = kafka_finding_add(
-            report, KAFKA_FINDING_CORRUPT_BATCH, key, &corruption->evidence, "%" PRId64 " batch%s of %s %s corrupt",
-            corruption->count, corruption->count == 1 ? "" : "es", kafka_describe_partition(report, key->partition),
-            corruption->count == 1 ? "is" : "are");
-        kafka_finding_observe(
-            report, finding, "In the %sbatch from %s%s, %s", corruption->count == 1 ? "" : "first ", source,
-            corruption->offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, corruption->offset) : "",
-            corruption->reason);
-        finding->advice = key->client != NULL          ? KAFKA_ADVICE_CORRUPT_BATCH_PRODUCED
-                          : corruption->broker == NULL ? KAFKA_ADVICE_CORRUPT_BATCH_FILE
-                                                       : finding->advice;
-        if (!kafka_clause_is_empty(&corruption->mistake)) {
-            kafka_finding_explain(report, finding, "%s", kafka_capitalize(report, corruption->mistake.text));
-            finding->advice = KAFKA_ADVICE_CORRUPT_BATCH_ENCODER;
-        }
-        finding->offset = corruption->offset;
-        finding->count = corruption->count;
-        finding->broker = kafka_finding_broker_id(report, corruption->broker);
-        finding->error = KAFKA_ERROR_CORRUPT_MESSAGE;
     }
 }
 

@@ -8,7 +8,7 @@
 #include "analyzer/findings/detector.h"
 
 /* A consumer in one partition. */
-struct reader {
+struct consumer {
     int64_t end;   /* after the latest batch; 0 if there was none */
     int32_t epoch; /* of that batch */
     struct kafka_frame_time at;
@@ -33,36 +33,36 @@ struct input {
 
 struct state {
     struct kafka_backlog *backlog;
-    struct kafka_lru *readers; /* by partition and client */
+    struct kafka_lru *consumers; /* by partition and client */
 };
 
-static void truncate_reader(struct reader *reader, const struct input *input, int64_t offset)
+static void record_truncation(struct consumer *consumer, const struct input *input, int64_t offset)
 {
-    reader->first_lost = reader->lost == 0 ? offset : MIN(reader->first_lost, offset);
-    reader->lost = kafka_add64(reader->lost, reader->end - offset);
-    reader->lost_end = reader->end;
-    reader->lost_epoch = reader->epoch;
-    reader->end = offset;
-    kafka_evidence_add(&reader->evidence, &reader->at);
-    kafka_evidence_add(&reader->evidence, &input->message.at);
+    consumer->first_lost = consumer->lost == 0 ? offset : MIN(consumer->first_lost, offset);
+    consumer->lost = kafka_add64(consumer->lost, consumer->end - offset);
+    consumer->lost_end = consumer->end;
+    consumer->lost_epoch = consumer->epoch;
+    consumer->end = offset;
+    kafka_evidence_add(&consumer->evidence, &consumer->at);
+    kafka_evidence_add(&consumer->evidence, &input->message.at);
 }
 
-static void track_batch(struct reader *reader, const struct input *batch)
+static void track_batch(struct consumer *consumer, const struct input *batch)
 {
-    if (reader->lost > 0 && batch->epoch <= reader->lost_epoch && batch->first >= reader->lost_end &&
-        !reader->is_confirmed) {
-        reader->is_ambiguous = true;
+    if (consumer->lost > 0 && batch->epoch <= consumer->lost_epoch && batch->first >= consumer->lost_end &&
+        !consumer->is_confirmed) {
+        consumer->is_ambiguous = true;
     }
     /* Treat reused offsets with a later epoch as a truncation, except offset 0, which suggests a recreated topic. */
-    if (batch->epoch > reader->epoch && batch->first < reader->end && batch->first > 0 &&
-        reader->connection != batch->message.connection) {
-        truncate_reader(reader, batch, batch->first);
+    if (batch->epoch > consumer->epoch && batch->first < consumer->end && batch->first > 0 &&
+        consumer->connection != batch->message.connection) {
+        record_truncation(consumer, batch, batch->first);
     }
-    reader->end = batch->end;
-    reader->epoch = batch->epoch;
-    reader->at = batch->message.at;
-    reader->connection = batch->message.connection;
-    reader->validation = NULL;
+    consumer->end = batch->end;
+    consumer->epoch = batch->epoch;
+    consumer->at = batch->message.at;
+    consumer->connection = batch->message.connection;
+    consumer->validation = NULL;
 }
 
 static void process(void *context, const void *data)
@@ -72,19 +72,19 @@ static void process(void *context, const void *data)
     const struct kafka_key key = {.partition = input->message.partition, .client = input->message.client};
 
     if (input->kind == BATCH) {
-        track_batch(kafka_lru_get(state->readers, &key), input);
+        track_batch(kafka_lru_get(state->consumers, &key), input);
         return;
     }
-    struct reader *reader = kafka_lru_find(state->readers, &key);
-    if (reader == NULL) {
+    struct consumer *consumer = kafka_lru_find(state->consumers, &key);
+    if (consumer == NULL) {
         return;
     }
-    if (input->kind == EPOCH_REQUEST && input->epoch == reader->epoch) {
-        reader->validation = input->message.exchange;
-    } else if (input->kind == EPOCH_RESPONSE && reader->validation == input->message.exchange && input->end >= 0 &&
-               input->end < reader->end) {
-        truncate_reader(reader, input, input->end);
-        reader->is_confirmed = true;
+    if (input->kind == EPOCH_REQUEST && input->epoch == consumer->epoch) {
+        consumer->validation = input->message.exchange;
+    } else if (input->kind == EPOCH_RESPONSE && consumer->validation == input->message.exchange && input->end >= 0 &&
+               input->end < consumer->end) {
+        record_truncation(consumer, input, input->end);
+        consumer->is_confirmed = true;
     }
 }
 
@@ -94,7 +94,7 @@ static void *create(struct kafka_history *history)
 
     state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
     kafka_backlog_allow_delay(state->backlog);
-    state->readers = kafka_lru_new(history, sizeof(struct reader), KAFKA_LRU_LIMIT);
+    state->consumers = kafka_lru_new(history, sizeof(struct consumer), KAFKA_LRU_LIMIT);
     return state;
 }
 
@@ -140,25 +140,26 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
                                 &(struct kafka_key){.partition = other->subject.partition, .number = other->offset});
         }
     }
-    for (const struct reader *reader = NULL; (reader = kafka_lru_next(state->readers, reader)) != NULL;) {
-        const struct kafka_key *key = kafka_lru_key(reader);
-        if (reader->lost == 0 || reader->is_ambiguous ||
-            !kafka_lru_add(reported, &(struct kafka_key){.partition = key->partition, .number = reader->first_lost})) {
+    for (const struct consumer *consumer = NULL; (consumer = kafka_lru_next(state->consumers, consumer)) != NULL;) {
+        const struct kafka_key *key = kafka_lru_key(consumer);
+        if (consumer->lost == 0 || consumer->is_ambiguous ||
+            !kafka_lru_add(reported,
+                           &(struct kafka_key){.partition = key->partition, .number = consumer->first_lost})) {
             continue;
         }
-        struct kafka_finding *finding =
-            kafka_finding_add(report, KAFKA_FINDING_ACKED_RECORDS_LOST, key, &reader->evidence,
-                              "%s of %s %s lost after being read", kafka_describe_count(report, reader->lost, "offset"),
-                              kafka_describe_partition(report, key->partition), reader->lost == 1 ? "was" : "were");
+        struct kafka_finding *finding = kafka_finding_add(
+            report, KAFKA_FINDING_ACKED_RECORDS_LOST, key, &consumer->evidence, "%s of %s %s lost after being read",
+            kafka_describe_count(report, consumer->lost, "offset"), kafka_describe_partition(report, key->partition),
+            consumer->lost == 1 ? "was" : "were");
         kafka_finding_observe(report, finding,
-                              reader->is_confirmed ? "%s had read them. The new leader's log ends at offset %" PRId64
-                                                     " for that epoch"
-                                                   : "%s had read them. It then received offset %" PRId64
-                                                     " again, with a later leader epoch",
-                              kafka_describe_client(report, key->client), reader->first_lost);
+                              consumer->is_confirmed ? "%s had read them. The new leader's log ends at offset %" PRId64
+                                                       " for that epoch"
+                                                     : "%s had read them. It then received offset %" PRId64
+                                                       " again, with a later leader epoch",
+                              kafka_describe_client(report, key->client), consumer->first_lost);
         finding->advice = KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED;
-        finding->offset = reader->first_lost;
-        finding->count = reader->lost;
+        finding->offset = consumer->first_lost;
+        finding->count = consumer->lost;
     }
 }
 

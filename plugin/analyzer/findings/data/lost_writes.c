@@ -225,7 +225,9 @@ static void track_write(struct state *state, const struct input *write)
     } else if (run.first < log->end) {
         check_overlap(state, response, log, &run);
     }
-    log->id = id != NULL ? id : log->id;
+    if (id != NULL) {
+        log->id = id;
+    }
     append(state->history->scope, log, run);
 }
 
@@ -236,9 +238,12 @@ static bool is_follower(const struct state *state, const struct kafka_occurrence
     int32_t id = kafka_broker_of(state->history->model, &leader->broker).node.id;
     const struct kafka_endpoint *address = &leader->broker.endpoint;
 
-    return id >= 0 ? response->exchange->state != NULL && id == response->exchange->state->fetch.replica
-                   : kafka_addresses_equal(address, &response->connection->client_endpoint) &&
-                         !kafka_addresses_equal(address, &response->connection->broker.endpoint);
+    if (id >= 0) {
+        return response->exchange->state != NULL && id == response->exchange->state->fetch.replica;
+    }
+    /* Without the broker's ID, compare addresses. That proves nothing if both ends have the same one. */
+    return kafka_addresses_equal(address, &response->connection->client_endpoint) &&
+           !kafka_addresses_equal(address, &response->connection->broker.endpoint);
 }
 
 static void track_divergence(struct state *state, const struct kafka_occurrence *response, int64_t offset)
@@ -323,10 +328,9 @@ static void report_losses(const void *context, struct kafka_finding_report *repo
                               loss->is_divergence ? "became the leader, and the old one had to truncate to"
                                                   : "continued as the leader at",
                               loss->truncation);
-        finding->advice =
-            lost->awaits_followers || kafka_peers_equal(&loss->successor->broker, &lost->connection->broker)
-                ? KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED
-                : finding->advice;
+        if (lost->awaits_followers || kafka_peers_equal(&loss->successor->broker, &lost->connection->broker)) {
+            finding->advice = KAFKA_ADVICE_ACKED_RECORDS_LOST_REPLICATED;
+        }
         finding->offset = lost->first;
         finding->count = loss->count;
         finding->client_id = loss->has_several_clients ? NULL : lost->client->id;

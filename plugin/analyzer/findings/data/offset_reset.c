@@ -167,19 +167,31 @@ static const struct kafka_group *find_group(const struct kafka_jump *jump)
     return jump->group != NULL ? jump->group : kafka_client_group(jump->client);
 }
 
+/* Returns the words of the title between the consumer and the partition, such as "skipped 7 offsets". */
+static const char *describe_jump(const struct kafka_finding_report *report, const struct reset *reset)
+{
+    const char *distance = kafka_describe_count(report, reset->total, "offset");
+
+    switch (reset->title) {
+    case SKIPPED:
+        return wmem_strdup_printf(report->scope, "skipped %s", distance);
+    case AFTER_COMMIT:
+        return wmem_strdup_printf(report->scope, "started %s after its commit", distance);
+    default:
+        return wmem_strdup_printf(report->scope, "went back %s", distance);
+    }
+}
+
 static struct kafka_finding *report_reset(struct kafka_finding_report *report, const struct reset *reset)
 {
     const struct kafka_jump *jump = &reset->first;
     const struct kafka_key key = {.partition = jump->partition, .client = jump->client, .group = find_group(jump)};
     const char *name = key.group != NULL ? key.group->id : kafka_name_client(key.client);
-    const char *verb = reset->title == SKIPPED ? "skipped" : "went back";
     const char *times = reset->times > 1 ? wmem_strdup_printf(report->scope, " %u times, first", reset->times) : "";
 
     struct kafka_finding *finding = kafka_finding_add(
-        report, KAFKA_FINDING_OFFSET_RESET, &key, &reset->evidence, "%s%s %s %s%s in %s",
-        key.group != NULL ? "Group " : "", name, reset->title == AFTER_COMMIT ? "started" : verb,
-        kafka_describe_count(report, reset->total, "offset"), reset->title == AFTER_COMMIT ? " after its commit" : "",
-        kafka_describe_partition(report, key.partition));
+        report, KAFKA_FINDING_OFFSET_RESET, &key, &reset->evidence, "%s%s %s in %s", key.group != NULL ? "Group " : "",
+        name, describe_jump(report, reset), kafka_describe_partition(report, key.partition));
     kafka_finding_observe(report, finding, "The position of %s was reset%s from %" PRId64 " to %" PRId64,
                           kafka_describe_client(report, key.client), times, jump->from, jump->to);
     if (reset->deleted == reset->total) {

@@ -20,7 +20,7 @@
 #define MIN_MIXED_SHARE 6
 #define MIN_MIXED_COUNT 4
 
-/* The keys or values of a topic that a client has produced or read since the first unframed one. */
+/* Counts of one client's keys or values in a topic, with and without a schema ID, from the first one without. */
 struct mix {
     uint64_t framed;
     uint64_t unframed;
@@ -207,8 +207,11 @@ static void check_part(struct state *state, const struct kafka_decoded *message,
         struct mix *mix = kafka_lru_get(
             state->mixes,
             &(struct kafka_key){.topic = set->partition->topic, .client = message->sender->client, .category = part});
-        mix->unframed += !is_framed;
-        mix->framed += is_framed && mix->unframed > 0;
+        if (!is_framed) {
+            mix->unframed++;
+        } else if (mix->unframed > 0) {
+            mix->framed++;
+        }
     }
     bool is_early = sample->unframed[part] <= LEADING_RECORDS && sample->resolved[part] <= SAMPLE_SIZE;
     if (is_framed && is_early) {
@@ -277,6 +280,23 @@ static bool is_mixed(const struct state *state, const struct pills *pills)
            MIN(mix->framed, mix->unframed) >= MAX(MIN_MIXED_COUNT, (mix->framed + mix->unframed) / MIN_MIXED_SHARE);
 }
 
+/* Describes the first poison pill. `offset` is negative if it is unknown. */
+static void describe_pill(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                          const struct pills *pills, int64_t offset, bool is_produced)
+{
+    wmem_strbuf_t *subject = wmem_strbuf_new(report->scope, pills->part == KAFKA_PART_KEY ? "key" : "value");
+    const char *problem = pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
+                                                                   : "has no schema ID, unlike others in the topic";
+
+    if (offset >= 0) {
+        wmem_strbuf_append_printf(subject, " at offset %" PRId64, offset);
+    }
+    if (is_produced) {
+        wmem_strbuf_append_printf(subject, " from %s", kafka_describe_client(report, pills->record.client));
+    }
+    kafka_finding_observe(report, finding, "The %s %s", wmem_strbuf_get_str(subject), problem);
+}
+
 static void report_partition(const struct state *state, struct kafka_finding_report *report,
                              const struct partition *partition)
 {
@@ -298,12 +318,7 @@ static void report_partition(const struct state *state, struct kafka_finding_rep
         kafka_finding_add(report, KAFKA_FINDING_POISON_PILL, key, &partition->evidence, "%s of %s %s the wrong format",
                           kafka_describe_count(report, pills->count, "record"),
                           kafka_describe_partition(report, key->partition), pills->count == 1 ? "has" : "have");
-    kafka_finding_observe(report, finding, "The %s%s%s%s %s", pills->part == KAFKA_PART_KEY ? "key" : "value",
-                          offset >= 0 ? wmem_strdup_printf(report->scope, " at offset %" PRId64, offset) : "",
-                          is_produced ? " from " : "",
-                          is_produced ? kafka_describe_client(report, pills->record.client) : "",
-                          pills->problem == KAFKA_PAYLOAD_MISMATCH ? "does not fit its schema or format"
-                                                                   : "has no schema ID, unlike others in the topic");
+    describe_pill(report, finding, pills, offset, is_produced);
     finding->offset = MAX(offset, -1);
     finding->count = pills->count;
     finding->client_id = is_produced ? pills->record.client->id : NULL;

@@ -79,8 +79,12 @@ static void on_record(void *context, const struct kafka_decoded *message, const 
     /* Restart the count if no fetch preceded this write, because the copy then has another source. */
     *known = (struct record){known->is_fetched ? known->rounds + 1 : 0, false};
     if (known->rounds >= MIN_ROUNDS) {
-        topic->looping += known->rounds == MIN_ROUNDS;
-        topic->copies += known->rounds == MIN_ROUNDS ? MIN_ROUNDS : 1;
+        if (known->rounds == MIN_ROUNDS) {
+            topic->looping++;
+            topic->copies += MIN_ROUNDS; /* Include the rounds so far. */
+        } else {
+            topic->copies++;
+        }
         topic->producer = message->sender->client;
         kafka_evidence_add(&topic->evidence, &message->info.at);
     }

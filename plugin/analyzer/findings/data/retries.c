@@ -13,8 +13,8 @@
 #include "history/close.h"
 #include "net/connections.h"
 
-#define WINDOW      131072 /* distinct records */
-#define MIN_TIMEOUT (500 * KAFKA_MILLISECOND)
+#define WINDOW      131072                    /* distinct records */
+#define MIN_TIMEOUT (500 * KAFKA_MILLISECOND) /* a faster repetition is unlikely to follow a timeout */
 
 /*
  * The latest record with some content and partition number. The key of the first topic to receive it is the fingerprint
@@ -112,8 +112,7 @@ static void add_attempt(struct kafka_retries *retries, struct recent *old, const
     old->attempt = now->attempt;
 }
 
-/* Returns the key for the content of `first` in another topic or cluster. Its partition is NULL if both are the same.
- */
+/* Returns the key for the content of `first` in another topic or cluster. Its partition is NULL if neither differs. */
 static struct kafka_key other_key(const struct recent *first, const struct kafka_decoded *message,
                                   const struct kafka_partition *partition)
 {
@@ -166,7 +165,9 @@ static void track_fetched(struct kafka_retries *retries, const struct kafka_deco
 {
     if (recent != NULL && recent->has_others) {
         const struct kafka_key other = other_key(recent, message, set->partition);
-        recent = other.partition != NULL ? kafka_lru_find(retries->recent, &other) : recent;
+        if (other.partition != NULL) {
+            recent = kafka_lru_find(retries->recent, &other);
+        }
     }
     /* Ignore a record with an earlier timestamp, which is an older one with the same content. */
     if (recent == NULL || recent->is_common || record->offset < 0 || record->timestamp < recent->timestamp ||

@@ -60,8 +60,8 @@ static void on_event(void *context, const struct kafka_event *event)
         MAX(kafka_drops_frame(&event->sender->client->unreadable), kafka_tcp_resumed_frame(state->tcp)) <= log->frame;
     if (log->end > 0 && (is_complete || write->first < log->end)) {
         /* Add the gap before this write, or subtract a late write that fills an earlier gap. */
-        log->unexplained =
-            MAX(log->unexplained + (write->first - (write->first >= log->end ? log->end : write->end)), 0);
+        int64_t change = write->first >= log->end ? write->first - log->end : write->first - write->end;
+        log->unexplained = MAX(log->unexplained + change, 0);
     }
     log->end = MAX(log->end, write->end);
     log->frame = event->at.frame;
@@ -188,8 +188,9 @@ static void report_total(const struct state *state, struct kafka_finding_report 
     }
     finding->offset = total->offset;
     finding->count = count;
-    finding->advice =
-        inferred > 0 || total->has_new_timestamp ? KAFKA_ADVICE_RETRY_DUPLICATES_INFERRED : finding->advice;
+    if (inferred > 0 || total->has_new_timestamp) {
+        finding->advice = KAFKA_ADVICE_RETRY_DUPLICATES_INFERRED;
+    }
 }
 
 static void report_duplicates(const void *context, struct kafka_finding_report *report)

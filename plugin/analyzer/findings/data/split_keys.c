@@ -137,10 +137,13 @@ static enum split find_strongest(const struct state *state, const struct kafka_t
             kafka_lru_find(state->splits, &(struct kafka_key){.topic = topic, .category = split});
         counts[split] = splits != NULL ? splits->count : 0;
     }
-    return counts[DISPUTED] >= MAX(MIN_KEYS, 2 * counts[SCATTERED]) ? DISPUTED
-           : counts[SCATTERED] >= MIN_KEYS                          ? SCATTERED
-           : counts[MOVED] >= MIN_KEYS                              ? MOVED
-                                                                    : NONE;
+    if (counts[DISPUTED] >= MAX(MIN_KEYS, 2 * counts[SCATTERED])) {
+        return DISPUTED;
+    }
+    if (counts[SCATTERED] >= MIN_KEYS) {
+        return SCATTERED;
+    }
+    return counts[MOVED] >= MIN_KEYS ? MOVED : NONE;
 }
 
 static void report_findings(const void *context, struct kafka_finding_report *report)
@@ -164,7 +167,9 @@ static void report_findings(const void *context, struct kafka_finding_report *re
             kafka_finding_observe(report, finding, "%s",
                                   key->category == DISPUTED ? "Each producer is consistent" : "The keys keep moving");
         }
-        finding->advice = key->category != SCATTERED && !is_one_client ? finding->advice : KAFKA_ADVICE_KEY_SPLIT_MOVED;
+        if (key->category == SCATTERED || is_one_client) {
+            finding->advice = KAFKA_ADVICE_KEY_SPLIT_MOVED;
+        }
         finding->count = each->count;
         finding->severity = key->category == DISPUTED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
     }

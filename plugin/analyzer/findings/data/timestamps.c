@@ -19,14 +19,22 @@
 /* Older records are reported only if retention deletes them during the capture. */
 #define MAX_AGE_MS HOUR_MS
 
-/* A producer is late if this many batches in a row are this old, after it has been current. */
+/* A batch up to this old is current. It shows that the producer can send on time, and that its clock is right. */
 #define MAX_CURRENT_MS 2000
-#define MIN_LATE_MS    20000
-#define MIN_LATE_RUN   5
+
+/* A producer that has sent a current batch is late once MIN_LATE_RUN batches in a row are at least MIN_LATE_MS old. */
+#define MIN_LATE_MS  20000
+#define MIN_LATE_RUN 5 /* fewer can be a single delayed request */
+
+/* A timestamp that is over this many times the clock's seconds has a finer unit. Milliseconds give a factor of 1000. */
+#define MAX_MILLISECOND_SCALE 500000
 
 enum problem { NONE, ANCIENT, FUTURE, OLD, LATE };
 
-/* The batches with one problem that a client has produced to a topic, or else that it has fetched. */
+/*
+ * The batches of one topic that have the same problem. Fetched batches count only until a produced one has the problem.
+ * The count then restarts with produced batches alone, because those identify the client that set the timestamps.
+ */
 struct batches {
     struct kafka_evidence evidence;
     struct kafka_occurrence first;
@@ -94,12 +102,37 @@ static bool is_late(const struct state *state, const struct kafka_key *key, int6
 {
     struct producer *producer = kafka_lru_get(state->producers, key);
 
-    producer->current_ms = now - timestamp <= MAX_CURRENT_MS ? now : producer->current_ms;
+    if (now - timestamp <= MAX_CURRENT_MS) {
+        producer->current_ms = now;
+    }
     bool has_waited =
         producer->current_ms > 0 && timestamp >= producer->current_ms - MIN_LATE_MS && now - timestamp >= MIN_LATE_MS;
-    producer->late_run = has_waited ? producer->late_run + (timestamp != producer->timestamp) : 0;
+    if (!has_waited) {
+        producer->late_run = 0;
+    } else if (timestamp != producer->timestamp) {
+        producer->late_run++;
+    }
     producer->timestamp = timestamp;
     return producer->late_run >= MIN_LATE_RUN;
+}
+
+/* Returns what is wrong with a batch's timestamp. Both times are in milliseconds. Updates the producer under `key`. */
+static enum problem classify(const struct state *state, const struct kafka_key *key, int64_t timestamp, int64_t now,
+                             bool is_produced)
+{
+    if (timestamp < MIN_PLAUSIBLE_MS) {
+        return ANCIENT;
+    }
+    if (timestamp - now > MAX_AHEAD_MS) {
+        return FUTURE;
+    }
+    if (!is_produced) {
+        return NONE; /* A consumer may read records of any age. */
+    }
+    if (is_late(state, key, timestamp, now)) {
+        return LATE;
+    }
+    return now - timestamp > MAX_AGE_MS ? OLD : NONE;
 }
 
 static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
@@ -117,12 +150,7 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
         return;
     }
     const struct kafka_key key = {.topic = set->partition->topic, .client = message->sender->client};
-    enum problem problem = times.last < MIN_PLAUSIBLE_MS           ? ANCIENT
-                           : times.last - now > MAX_AHEAD_MS       ? FUTURE
-                           : !is_produced                          ? NONE
-                           : is_late(state, &key, times.last, now) ? LATE
-                           : now - times.last > MAX_AGE_MS         ? OLD
-                                                                   : NONE;
+    enum problem problem = classify(state, &key, times.last, now, is_produced);
     if (problem != NONE) {
         kafka_backlog_add(state->backlog, &(struct input){kafka_occurrence_in(message, set->partition), problem,
                                                           times.last, ABS(times.last - now), is_produced});
@@ -137,6 +165,7 @@ static void describe_problem(const struct kafka_finding_report *report, struct k
     int64_t scale = batches->timestamp / MAX(now_seconds, 1);
     enum problem problem = kafka_lru_key(batches)->category;
     bool is_in_seconds = problem == ANCIENT && batches->timestamp > now_seconds / 2 && scale < 2;
+    bool is_in_finer_unit = problem == FUTURE && scale > MAX_MILLISECOND_SCALE;
 
     if (problem == LATE) {
         kafka_finding_observe(report, finding, "Its earlier batches were current");
@@ -145,12 +174,12 @@ static void describe_problem(const struct kafka_finding_report *report, struct k
             report, finding,
             "They were up to %" PRId64 " h old, and the broker deleted some of them during the capture", hours);
         finding->advice = KAFKA_ADVICE_IMPLAUSIBLE_TIMESTAMP_OLD;
-    } else if (problem == FUTURE && scale <= 500000) {
+    } else if (problem == FUTURE && !is_in_finer_unit) {
         kafka_finding_observe(report, finding, "They were up to %" PRId64 " h ahead of the capture's clock", hours);
     } else {
         kafka_finding_observe(report, finding, "The first has the timestamp %" PRId64, batches->timestamp);
     }
-    if (is_in_seconds || (problem == FUTURE && scale > 500000)) {
+    if (is_in_seconds || is_in_finer_unit) {
         kafka_finding_explain(report, finding, "The timestamps are in %s instead of milliseconds",
                               is_in_seconds ? "seconds" : "microseconds or nanoseconds");
         finding->advice = KAFKA_ADVICE_IMPLAUSIBLE_TIMESTAMP_UNIT;
@@ -162,16 +191,18 @@ static void report_batches(struct kafka_finding_report *report, const struct bat
     const struct kafka_key *key = kafka_lru_key(batches);
     const struct kafka_key subject = {.topic = key->topic, .client = batches->first.client};
     const char *topic = kafka_describe_topic(report, key->topic);
-    struct kafka_finding *finding =
-        key->category == LATE
-            ? kafka_finding_add(report, KAFKA_FINDING_LATE_WRITES, &subject, &batches->evidence,
-                                "%s sent records of %s up to %s after their timestamps",
-                                kafka_name_client(subject.client), topic,
-                                kafka_describe_duration(report, batches->max_distance_ms * KAFKA_MILLISECOND))
-            : kafka_finding_add(report, KAFKA_FINDING_IMPLAUSIBLE_TIMESTAMP, &subject, &batches->evidence,
-                                "Records of %s have timestamps far in the %s", topic,
-                                key->category == FUTURE ? "future" : "past");
+    struct kafka_finding *finding;
 
+    if (key->category == LATE) {
+        finding = kafka_finding_add(report, KAFKA_FINDING_LATE_WRITES, &subject, &batches->evidence,
+                                    "%s sent records of %s up to %s after their timestamps",
+                                    kafka_name_client(subject.client), topic,
+                                    kafka_describe_duration(report, batches->max_distance_ms * KAFKA_MILLISECOND));
+    } else {
+        finding = kafka_finding_add(report, KAFKA_FINDING_IMPLAUSIBLE_TIMESTAMP, &subject, &batches->evidence,
+                                    "Records of %s have timestamps far in the %s", topic,
+                                    key->category == FUTURE ? "future" : "past");
+    }
     kafka_finding_observe(report, finding, "%s %s %" PRId64 " such batch%s",
                           kafka_describe_client(report, subject.client), batches->is_produced ? "sent" : "received",
                           batches->count, batches->count == 1 ? "" : "es");
