@@ -7,8 +7,10 @@
 #include "analyzer/findings/detector.h"
 #include "analyzer/findings/waste/streak.h"
 
+/* A tenth of the default of fetch.max.wait.ms. */
 #define MAX_WAIT_MS 50
 
+/* With the default wait, an idle consumer sends each broker only two requests per second. */
 static const struct kafka_streak_rule rule = {.rate = 40, .requests = 400, .seconds = 5};
 
 struct poller {

@@ -15,6 +15,7 @@
 /* If the lag is unknown, a commit this soon after the previous response suggests that its record was waiting. */
 #define MAX_IDLE (5 * KAFKA_MILLISECOND)
 
+/* For comparison, automatic commits are 5 s apart by default (auto.commit.interval.ms). */
 static const struct kafka_streak_rule rule = {.rate = 10, .requests = 100, .seconds = 2};
 
 struct consumer {
@@ -70,9 +71,14 @@ static void process(void *context, const void *data)
     if (step != NULL) {
         struct kafka_log_offset lag = kafka_partition_lag(step->partition, step->offset, sent.frame);
         /* Fall back to the lag at the response, because the Fetch response may be captured after the commit request. */
-        lag = lag.frame != 0 ? lag : kafka_partition_lag(step->partition, step->offset, input->response.at.frame);
-        is_wasteful =
-            lag.frame != 0 ? lag.offset >= MIN_LAG : kafka_time_between(&consumer->answered, &sent.time) <= MAX_IDLE;
+        if (lag.frame == 0) {
+            lag = kafka_partition_lag(step->partition, step->offset, input->response.at.frame);
+        }
+        if (lag.frame != 0) {
+            is_wasteful = lag.offset >= MIN_LAG;
+        } else {
+            is_wasteful = kafka_time_between(&consumer->answered, &sent.time) <= MAX_IDLE;
+        }
         consumer->has_lag |= lag.offset >= MIN_LAG;
         kafka_sole_topic_add(&consumer->topic, step->partition->topic);
     }

@@ -21,31 +21,47 @@
 /* The minimum number of messages or TLS turns. The first two belong to ApiVersions or the TLS 1.3 handshake. */
 #define MIN_TURNS 4
 
+/* Fewer connections with another protocol can be a manual test. */
 #define MIN_FOREIGN 3
+
+/* Returns whether the broker closed a connection without having sent any data. */
+static bool was_closed_without_reply(const struct kafka_link *link)
+{
+    return link->server->last_payload.frame == 0 && link->closed.frame != 0 && !link->closed.by_client;
+}
+
+/* Returns whether a closed connection got past its handshake, but lasted at most MAX_USE. */
+static bool was_short_lived(const struct kafka_link *link)
+{
+    const struct kafka_tcp *tcp = link->tcp;
+    bool has_done_work = (link->is_encrypted ? tcp->tls_turns : tcp->messages) >= MIN_TURNS;
+
+    return has_done_work && kafka_time_between(&tcp->first.time, &link->closed.time) <= MAX_USE;
+}
+
+/* Returns whether an open connection was used briefly, and has been idle since the broker's last response. */
+static bool is_abandoned(const struct kafka_link *link)
+{
+    const struct kafka_tcp *tcp = link->tcp;
+    int64_t used = kafka_time_between(&tcp->first.time, &tcp->last_data);
+    int64_t idle = kafka_time_between(&tcp->last_data, &tcp->all->last_time);
+
+    return tcp->talker == link->server && used <= MAX_USE && idle >= MIN_IDLE;
+}
 
 /* Returns the kind of finding that a connection supports, or KAFKA_FINDING_KINDS if none. */
 static enum kafka_finding_kind classify(const struct kafka_link *link)
 {
-    const struct kafka_tcp *tcp = link->tcp;
-
-    if (link->client->syn.frame == 0 || tcp->talker == NULL) {
+    if (link->client->syn.frame == 0 || link->tcp->talker == NULL) {
         return KAFKA_FINDING_KINDS;
     }
     if (link->is_foreign) {
-        return link->server->last_payload.frame == 0 && link->closed.frame != 0 && !link->closed.by_client
-                   ? KAFKA_FINDING_OTHER_PROTOCOL
-                   : KAFKA_FINDING_KINDS;
+        return was_closed_without_reply(link) ? KAFKA_FINDING_OTHER_PROTOCOL : KAFKA_FINDING_KINDS;
     }
     if (link->closed.frame != 0) {
-        bool is_short = kafka_time_between(&tcp->first.time, &link->closed.time) <= MAX_USE;
-        return is_short && (link->is_encrypted ? tcp->tls_turns : tcp->messages) >= MIN_TURNS
-                   ? KAFKA_FINDING_RECONNECT_STORM
-                   : KAFKA_FINDING_KINDS;
+        return was_short_lived(link) ? KAFKA_FINDING_RECONNECT_STORM : KAFKA_FINDING_KINDS;
     }
-    return tcp->talker == link->server && kafka_time_between(&tcp->first.time, &tcp->last_data) <= MAX_USE &&
-                   kafka_time_between(&tcp->last_data, &tcp->all->last_time) >= MIN_IDLE
-               ? KAFKA_FINDING_CONNECTION_LEAK
-               : KAFKA_FINDING_KINDS;
+    return is_abandoned(link) ? KAFKA_FINDING_CONNECTION_LEAK : KAFKA_FINDING_KINDS;
 }
 
 /* The connections of one kind from one host. */
@@ -100,12 +116,14 @@ static void report_findings(const void *state G_GNUC_UNUSED, struct kafka_findin
         struct kafka_key key = kafka_route_key(report, link, link->broker.listener);
         key.category = kind;
         struct rate *rate = kafka_lru_get(counts, &key);
-        int64_t count = rate->seconds + (rate->latest != link->tcp->first.time.secs);
-        *rate = (struct rate){count, link->tcp->first.time.secs};
+        if (rate->latest != link->tcp->first.time.secs) {
+            rate->latest = link->tcp->first.time.secs;
+            rate->seconds++;
+        }
         key.name = NULL;
         struct usage *usage = kafka_lru_get(all, &key);
-        if (count >= usage->max_per_listener) {
-            usage->max_per_listener = count;
+        if (rate->seconds >= usage->max_per_listener) {
+            usage->max_per_listener = rate->seconds;
             usage->busiest = link->broker.host;
         }
         kafka_link_tally_add(&usage->links, link);

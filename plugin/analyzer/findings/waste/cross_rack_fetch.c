@@ -112,7 +112,9 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 
     for (const struct route *each = NULL; (each = kafka_lru_next(state->routes, each)) != NULL;) {
         if (each->responses >= MIN_RESPONSES) {
-            worst = worst == NULL || each->responses > worst->responses ? each : worst;
+            if (worst == NULL || each->responses > worst->responses) {
+                worst = each;
+            }
             others++;
         }
     }

@@ -6,8 +6,8 @@
  */
 #include "analyzer/findings/detector.h"
 
-#define MIN_AGE  1000 /* the median, in milliseconds */
-#define MIN_HELD 3
+#define MIN_AGE  1000 /* the median, in milliseconds; twice the default of fetch.max.wait.ms */
+#define MIN_HELD 3    /* fewer can be isolated delays */
 
 /* Adds and returns a finding if most of a row's `total` responses or batches were delayed. Otherwise returns NULL. */
 static struct kafka_finding *add_finding(struct kafka_finding_report *report, enum kafka_finding_kind kind,

@@ -12,6 +12,7 @@
 #include "model/partitions.h"
 #include "wire/text/kind.h"
 
+/* With fewer records, or over a shorter time, a single burst can skew a topic. */
 #define MIN_RECORDS  500
 #define MIN_RATIO    5 /* to the second busiest partition */
 #define MIN_DURATION (10000 * KAFKA_MILLISECOND)
@@ -128,12 +129,15 @@ static void on_record(void *state, const struct kafka_decoded *message G_GNUC_UN
 static void explain_key(const struct kafka_finding_report *report, struct kafka_finding *finding,
                         const struct vote *vote)
 {
-    const char *key =
-        report->omits_contents ? "same key"
-        : kafka_is_text(vote->key, vote->length)
-            ? wmem_strdup_printf(report->scope, "key \"%.*s\"", (int)vote->length, (const char *)vote->key)
-            : "same binary key";
+    const char *key;
 
+    if (report->omits_contents) {
+        key = "same key";
+    } else if (kafka_is_text(vote->key, vote->length)) {
+        key = wmem_strdup_printf(report->scope, "key \"%.*s\"", (int)vote->length, (const char *)vote->key);
+    } else {
+        key = "same binary key";
+    }
     kafka_finding_explain(report, finding, "At least %" PRId64 " of %" PRId64 " records sampled from it have the %s",
                           vote->matches, vote->sampled, key);
 }
@@ -151,7 +155,9 @@ static void merge(struct partition *sum, const struct partition *part)
     }
     vote.sampled = sum->vote.sampled + part->vote.sampled;
     sum->vote = vote;
-    sum->client_id = sum->client_id == part->client_id ? sum->client_id : NULL;
+    if (sum->client_id != part->client_id) {
+        sum->client_id = NULL;
+    }
     sum->records += part->records;
     sum->turns += part->turns;
     kafka_evidence_merge(&sum->evidence, &part->evidence);

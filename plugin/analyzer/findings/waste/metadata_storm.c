@@ -9,6 +9,7 @@
 /* A connection's first requests are exempt, because many short-lived clients that bootstrap may share an ID. */
 #define BOOTSTRAP_REQUESTS 8
 
+/* For comparison, a healthy client refreshes its metadata every 5 minutes by default (metadata.max.age.ms). */
 static const struct kafka_streak_rule rule = {.rate = 5, .requests = 100, .seconds = 10};
 
 static void *create(struct kafka_history *history)

@@ -8,6 +8,7 @@
 #include "analyzer/findings/detector.h"
 #include "net/close.h"
 
+/* Fewer connections, or a shorter series, can be several producers that start at once. */
 #define MIN_CONNECTIONS   10
 #define MIN_DURATION      (2000 * KAFKA_MILLISECOND)
 #define MAX_MEAN_INTERVAL (2000 * KAFKA_MILLISECOND) /* slower ones are scheduled jobs or health checks */
@@ -62,13 +63,17 @@ static bool on_entry(void *state, const struct kafka_decoded *message, const str
 /* Returns whether the client chose to close after one record. A timeout or a close by the broker does not count. */
 static bool is_single_use(const struct use *use)
 {
-    const struct kafka_tcp_flow *client = use->tcp->client;
+    const struct kafka_exchange *exchange = use->exchange;
     const struct kafka_close_info closed = kafka_tcp_find_close(use->tcp);
 
-    return !use->is_exempt && closed.by_client &&
-           (!use->exchange->expects_response ||
-            (use->exchange->response_frame != 0 && use->exchange->response_frame < closed.effective_frame)) &&
-           kafka_time_between(&client->syn.time, &closed.time) <= MAX_LIFETIME;
+    if (use->is_exempt || !closed.by_client) {
+        return false;
+    }
+    bool was_answered = exchange->response_frame != 0 && exchange->response_frame < closed.effective_frame;
+    if (exchange->expects_response && !was_answered) {
+        return false;
+    }
+    return kafka_time_between(&use->tcp->client->syn.time, &closed.time) <= MAX_LIFETIME;
 }
 
 static void report_series(struct kafka_finding_report *report, const struct series *series)

@@ -28,10 +28,10 @@ static void *create(struct kafka_history *history)
 
 static void on_event(void *state, const struct kafka_event *event)
 {
-    struct client *client = event->kind == KAFKA_EVENT_WRITE_ACKNOWLEDGED && event->write.producer_id >= 0
-                                ? kafka_lru_find(state, &(struct kafka_key){.client = event->sender->client})
-                                : NULL;
-
+    if (event->kind != KAFKA_EVENT_WRITE_ACKNOWLEDGED || event->write.producer_id < 0) {
+        return;
+    }
+    struct client *client = kafka_lru_find(state, &(struct kafka_key){.client = event->sender->client});
     if (client != NULL && (client->used == 0 || client->producer_id != event->write.producer_id)) {
         client->used++;
         client->producer_id = event->write.producer_id;
