@@ -150,11 +150,11 @@ static void count_for_topic(struct kafka_meter *meter, const struct kafka_decode
 static void count_for_topics(struct kafka_meter *meter, const struct kafka_decoded *message)
 {
     const struct kafka_session_snapshot *session = kafka_exchange_state(message)->fetch.session;
-    const struct kafka_session_partitions *listed =
-        session != NULL && session->partition_count > 0 && !session->has_other_sender
-            ? kafka_session_list(meter->history->sessions, session, MAX_SESSION_PARTITIONS)
-            : NULL;
+    const struct kafka_session_partitions *listed = NULL;
 
+    if (session != NULL && session->partition_count > 0 && !session->has_other_sender) {
+        listed = kafka_session_list(meter->history->sessions, session, MAX_SESSION_PARTITIONS);
+    }
     KAFKA_FOR_EACH_ITEM (item, message) {
         count_for_topic(meter, message, item->partition->topic);
     }
@@ -175,11 +175,19 @@ static void count_for_topics(struct kafka_meter *meter, const struct kafka_decod
 static bool may_hide_sets(const struct kafka_decoded *message)
 {
     const struct kafka_contents *contents = kafka_contents(message);
-    const struct kafka_item *last = contents->item_count > 0 ? &contents->items[contents->item_count - 1] : NULL;
 
-    return contents->result != KAFKA_WALK_COMPLETE && !message->is_malformed && message->pdu->valid_size == 0 &&
-           (last == NULL || !last->has_records ||
-            message->info.body.cursor.limit >= last->records.offset + last->records.length + MIN_SET_SIZE);
+    if (contents->result == KAFKA_WALK_COMPLETE || message->is_malformed || message->pdu->valid_size != 0) {
+        return false;
+    }
+    if (contents->item_count == 0) {
+        return true;
+    }
+    const struct kafka_item *last = &contents->items[contents->item_count - 1];
+    if (!last->has_records) {
+        return true;
+    }
+    /* Check whether the message is long enough for another set after the last one that was seen. */
+    return message->info.body.cursor.limit >= last->records.offset + last->records.length + MIN_SET_SIZE;
 }
 
 static void count_records_message(struct kafka_meter *meter, const struct kafka_decoded *message)
@@ -242,7 +250,9 @@ static void set_commit(const struct kafka_meter *meter, const struct kafka_group
         kafka_rows_get(&meter->commits, kafka_partition_key(offset->partition, offset->group));
 
     commits->latest = (struct kafka_commit){{offset->offset, frame}, log != NULL ? log->latest.offset : -1};
-    commits->first = commits->first.committed.frame != 0 ? commits->first : commits->latest;
+    if (commits->first.committed.frame == 0) {
+        commits->first = commits->latest;
+    }
 }
 
 /* Returns whether the offsets of one commit advance by one in total. */
@@ -252,9 +262,13 @@ static bool is_single_step(wmem_array_t *offsets)
 
     for (uint32_t i = 0; i < kafka_list_count(offsets); i++) {
         const struct kafka_group_offset *offset = wmem_array_index(offsets, i);
-        steps += offset->offset == offset->previous                                ? 0
-                 : offset->previous >= 0 && offset->offset - 1 == offset->previous ? 1
-                                                                                   : 2;
+        if (offset->offset == offset->previous) {
+            continue;
+        }
+        if (offset->previous < 0 || offset->offset - 1 != offset->previous) {
+            return false;
+        }
+        steps++;
     }
     return steps == 1;
 }
@@ -413,7 +427,9 @@ void kafka_meter_add_message(struct kafka_meter *meter, const struct kafka_decod
 static void add_watermark(struct kafka_metered_log *log, const struct kafka_decoded *response, int64_t offset)
 {
     log->latest = (struct kafka_sample){offset, response->info.at.frame};
-    log->first = log->first.frame != 0 ? log->first : log->latest;
+    if (log->first.frame == 0) {
+        log->first = log->latest;
+    }
     log->source = response->connection;
 }
 
@@ -499,7 +515,9 @@ bool kafka_meter_add_set(struct kafka_meter *meter, const struct kafka_decoded *
         return false;
     }
     struct kafka_reading *reading = &row->reading;
-    row->topic = row->topic != NULL ? row->topic : get_topic(meter, set->partition->topic);
+    if (row->topic == NULL) {
+        row->topic = get_topic(meter, set->partition->topic);
+    }
     row->topic->is_replication |= set->is_replication;
     kafka_totals_add_set(&row->totals, message, set);
     reading->frame = message->info.at.frame;

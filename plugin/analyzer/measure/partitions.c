@@ -109,7 +109,9 @@ static void find_groups(const struct kafka_meter *meter, wmem_allocator_t *scope
         kafka_list_add(has_offset ? &row->groups : &others, scope, (const void *)&group, sizeof(void *));
     }
     row->has_offsets = row->groups != NULL;
-    row->groups = row->has_offsets ? row->groups : others;
+    if (!row->has_offsets) {
+        row->groups = others;
+    }
     if (row->groups != NULL) {
         wmem_array_sort(row->groups, compare_groups);
     }

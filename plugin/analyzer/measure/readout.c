@@ -146,7 +146,9 @@ static void add_requests(const struct builder *builder, const struct kafka_meter
     }
     (void)kafka_rows_get(&builder->used, (struct kafka_row_key){.client = key.client, .topic = key.topic});
     /* Attribute a transactional commit to the member's client instead of the producer that sent it. */
-    key.client = key.member != NULL && key.member->client != NULL ? key.member->client : key.client;
+    if (key.member != NULL && key.member->client != NULL) {
+        key.client = key.member->client;
+    }
     struct topic_sum *sum = get_sum(builder, key, role, part->key.topic);
     struct client_sum *client = get_client(builder, key.client, role);
     merge_activity(&sum->row.activity, builder->sums.scope, &part->activity);
@@ -159,10 +161,10 @@ static void add_requests(const struct builder *builder, const struct kafka_meter
 
 static void add_partition(const struct builder *builder, const struct kafka_partition_row *part)
 {
-    struct topic_sum *sum = part->is_commit || part->is_replication
-                                ? NULL
-                                : find_sum(builder, part->key, part->origin == KAFKA_SET_PRODUCE ? PRODUCER : CONSUMER);
-
+    if (part->is_commit || part->is_replication) {
+        return;
+    }
+    struct topic_sum *sum = find_sum(builder, part->key, part->origin == KAFKA_SET_PRODUCE ? PRODUCER : CONSUMER);
     if (sum == NULL) {
         return;
     }
@@ -244,7 +246,9 @@ static struct owner *set_owner(const struct builder *builder, struct topic_sum *
                                                                 .partition = partition});
 
     if (owner->sum == NULL || frame > owner->frame) {
-        owner->fetch_lag = owner->sum == sum ? owner->fetch_lag : -1;
+        if (owner->sum != sum) {
+            owner->fetch_lag = -1;
+        }
         owner->sum = sum;
         owner->frame = frame;
     }
@@ -351,16 +355,23 @@ static void choose_group(const struct builder *builder, struct topic_sum *sum)
 static void own_partition(const struct builder *builder, const struct kafka_partition_row *part)
 {
     bool is_share = part->origin == KAFKA_SET_SHARE_FETCH;
-    struct topic_sum *sum = (part->origin == KAFKA_SET_FETCH || is_share) && !part->is_replication && !part->is_covered
-                                ? find_sum(builder, part->key, CONSUMER)
-                                : NULL;
-    struct owner *owner =
-        sum != NULL ? set_owner(builder, sum, sum->row.group, part->key.partition, part->reading.frame) : NULL;
+    bool is_consumer = (part->origin == KAFKA_SET_FETCH || is_share) && !part->is_replication;
 
-    if (owner != NULL && !is_share) {
-        owner->records += kafka_totals_records(&part->totals);
-        owner->is_fetched |= !part->is_commit;
-        owner->fetch_lag = owner->sum == sum ? part->reading.fetch_lag : owner->fetch_lag;
+    if (!is_consumer || part->is_covered) {
+        return;
+    }
+    struct topic_sum *sum = find_sum(builder, part->key, CONSUMER);
+    if (sum == NULL) {
+        return;
+    }
+    struct owner *owner = set_owner(builder, sum, sum->row.group, part->key.partition, part->reading.frame);
+    if (is_share) {
+        return;
+    }
+    owner->records += kafka_totals_records(&part->totals);
+    owner->is_fetched |= !part->is_commit;
+    if (owner->sum == sum) {
+        owner->fetch_lag = part->reading.fetch_lag;
     }
 }
 
@@ -373,14 +384,18 @@ static bool is_revoked(const struct builder *builder, const struct owner *owner)
     const struct client_sum *client = get_client(builder, row->key.client, CONSUMER);
     struct kafka_row_key key = row->key;
 
+    if (membership == NULL || membership->lacks_assignment) {
+        return false;
+    }
+    /* Of several former members, only the last has its partitions listed. */
+    bool has_several_former_members = !membership->latest->is_active && client->members != 1;
+    /* A topic ID that was never linked to its name has a separate row. */
+    bool may_be_assigned_by_id = row->assigned <= 0 && client->has_unnamed_fetch;
+    if (has_several_former_members || may_be_assigned_by_id) {
+        return false;
+    }
     key.partition = owner->key.partition;
-    /*
-     * Trust the assignment only if it is complete. Of several former members, only the last has its partitions listed,
-     * and an unlinked topic ID has a separate row.
-     */
-    return membership != NULL && !membership->lacks_assignment &&
-           (membership->latest->is_active || client->members == 1) &&
-           (row->assigned > 0 || !client->has_unnamed_fetch) && kafka_rows_find(&builder->assigned, key) == NULL;
+    return kafka_rows_find(&builder->assigned, key) == NULL;
 }
 
 static void add_lags(const struct builder *builder, const struct owner *owner)
@@ -408,7 +423,9 @@ static int64_t find_partition_count(const struct kafka_meter *meter, const struc
     for (unsigned i = 0; i < forms.count; i++) {
         const struct kafka_metered_log *log =
             kafka_rows_find(&meter->logs, (struct kafka_row_key){.topic = forms.all[i]});
-        latest = log != NULL && log->partition_count.frame > latest.frame ? log->partition_count : latest;
+        if (log != NULL && log->partition_count.frame > latest.frame) {
+            latest = log->partition_count;
+        }
     }
     bool is_mixed = kafka_clusters_are_several(meter->cluster) && kafka_topic_is_shared(topic, KAFKA_USE_LEADERS);
     return is_mixed ? -1 : latest.count;
@@ -420,62 +437,125 @@ static void complete_producer(const struct builder *builder, struct kafka_topic_
     const struct kafka_metered_client *client =
         kafka_rows_find(&builder->meter->clients, (struct kafka_row_key){.client = row->key.client});
     bool lacks_acks = activity->acks.is_known && activity->acks.lowest == 0 && activity->acks.highest == 0;
+    bool has_outcomes = row->records >= 0 && !lacks_acks;
+    bool has_sequences = row->records >= 0 && activity->is_idempotent.lowest != 0;
 
-    row->failed = row->records < 0 || lacks_acks ? -1 : row->totals.records[KAFKA_STATUS_FAILED];
-    row->unanswered = row->records < 0 || lacks_acks ? -1 : row->totals.records[KAFKA_STATUS_UNACKNOWLEDGED];
-    row->retried = row->records < 0 || activity->is_idempotent.lowest == 0 ? -1 : row->totals.retried;
+    row->failed = has_outcomes ? row->totals.records[KAFKA_STATUS_FAILED] : -1;
+    row->unanswered = has_outcomes ? row->totals.records[KAFKA_STATUS_UNACKNOWLEDGED] : -1;
+    row->retried = has_sequences ? row->totals.retried : -1;
     /* Report the outcomes as unknown if the client got no response at all: the capture may have only one direction. */
     if (row->unanswered > 0 && client != NULL && client->row.responses == 0) {
         row->records = row->failed = -1;
     }
 }
 
-static void complete_consumer(const struct builder *builder, struct topic_sum *sum, const struct client_sum *client)
+/* Returns whether a row's topic is unknown, or known only by its ID. */
+static bool is_unnamed(const struct kafka_topic_row *row)
+{
+    return row->key.topic == NULL || row->key.topic->ref.is_id;
+}
+
+/* Returns whether a consumer's fetches may be in the row of the topic's other form, or outside the capture. */
+static bool may_fetch_elsewhere(const struct kafka_topic_row *row, const struct client_sum *client)
+{
+    return row->activity.requests.count == 0 && (client->has_unnamed_fetch || row->activity.has_advanced);
+}
+
+/* Returns whether a row may cover several consumers with one host and client ID. Each may receive every record. */
+static bool may_be_several(const struct topic_sum *sum, const struct client_sum *client)
+{
+    if (sum->has_several_groups) {
+        return true;
+    }
+    if (sum->is_shared && client->members <= 1) {
+        return true;
+    }
+    return sum->row.group == NULL && sum->has_reconnected;
+}
+
+/* Returns whether a consumer's commits would appear in its row, so that a count of 0 means that there were none. */
+static bool would_show_commits(const struct kafka_topic_row *row, const struct client_sum *client)
+{
+    if (row->group == NULL || row->group->type == KAFKA_GROUP_UNKNOWN || row->group->type == KAFKA_GROUP_SHARE) {
+        return false;
+    }
+    bool may_commit_by_name = is_unnamed(row) && client->has_stray_commit;
+    return !may_commit_by_name;
+}
+
+/* Sets a consumer's counts of records to -1 (unknown) if the capture may show only a part of them. */
+static void complete_records(const struct builder *builder, struct topic_sum *sum, const struct client_sum *client)
 {
     struct kafka_topic_row *row = &sum->row;
-    const struct kafka_activity *activity = &row->activity;
-    const struct membership *membership =
-        kafka_rows_find(&builder->memberships, (struct kafka_row_key){.client = row->key.client, .group = row->group});
-    bool is_unnamed = row->key.topic == NULL || row->key.topic->ref.is_id;
-    bool is_share = row->group != NULL && row->group->type == KAFKA_GROUP_SHARE;
-    /* Check whether its fetches or commits may be in the row of the topic's other form, or outside the capture. */
-    bool may_fetch_elsewhere = activity->requests.count == 0 && (client->has_unnamed_fetch || activity->has_advanced);
-    bool may_commit_elsewhere = is_unnamed && client->has_stray_commit;
-    bool sees_coordinator = row->group != NULL && row->group->type != KAFKA_GROUP_UNKNOWN && !is_share;
-    /* Check whether the row may cover several consumers with one host and client ID. Each may receive every record. */
-    bool may_be_several = sum->has_several_groups || (sum->is_shared && client->members <= 1) ||
-                          (row->group == NULL && sum->has_reconnected);
+    bool may_have_fetched = row->activity.requests.count > 0 || may_fetch_elsewhere(row, client);
 
-    if (row->used == 0 && (may_fetch_elsewhere || activity->requests.count > 0) && activity->responses == 0) {
+    if (may_have_fetched && row->used == 0 && row->activity.responses == 0) {
         row->records = -1;
     }
-    if (row->records < 0 || (row->redelivered > 0 && may_be_several) ||
-        kafka_meter_mixes(builder->meter, row->key.topic)) {
+    bool are_repeats_ambiguous = row->redelivered > 0 && may_be_several(sum, client);
+    if (row->records < 0 || are_repeats_ambiguous || kafka_meter_mixes(builder->meter, row->key.topic)) {
         row->redelivered = -1;
     }
-    row->skipped = (row->records < 0 || row->may_have_skipped) && row->skipped == 0 ? -1 : row->skipped;
-    /* Report the count as unknown, because the row for the topic's ID may include the same partitions. */
-    if (row->owned > 0 && !is_unnamed && row->used == 0 && activity->requests.count == 0 && client->has_unnamed_fetch) {
-        row->owned = -1;
+    if (row->skipped == 0 && (row->records < 0 || row->may_have_skipped)) {
+        row->skipped = -1;
     }
-    row->fetches = may_fetch_elsewhere || client->lacks_requests ? -1 : activity->requests.count;
+}
+
+/* Sets a consumer's counts of fetches and commits, or -1 for those that are unknown. */
+static void complete_requests(struct kafka_topic_row *row, const struct client_sum *client)
+{
+    const struct kafka_activity *activity = &row->activity;
+    bool lacks_fetches = may_fetch_elsewhere(row, client) || client->lacks_requests;
+    bool knows_commits = activity->commits.count > 0 || would_show_commits(row, client);
+
+    row->fetches = lacks_fetches ? -1 : activity->requests.count;
     row->empty_fetches = row->fetches < 0 || row->records < 0 ? -1 : activity->responses - activity->filled;
-    row->commits =
-        activity->commits.count > 0 || (sees_coordinator && !may_commit_elsewhere) ? activity->commits.count : -1;
-    row->start_lag = sum->known_lags[0] > 0 ? row->start_lag : -1;
-    row->end_lag = sum->known_lags[1] > 0 ? row->end_lag : -1;
-    row->fetch_lag = sum->known_lags[2] > 0 ? row->fetch_lag : -1;
+    row->commits = knows_commits ? activity->commits.count : -1;
+}
+
+/* Sets the size of a consumer's group, and the number of partitions assigned to it or -1 if that is unknown. */
+static void complete_membership(const struct builder *builder, struct kafka_topic_row *row,
+                                const struct client_sum *client)
+{
+    const struct membership *membership =
+        kafka_rows_find(&builder->memberships, (struct kafka_row_key){.client = row->key.client, .group = row->group});
+
     if (membership == NULL || membership->latest->answered.frame == 0 || kafka_group_is_shared(row->group)) {
         row->assigned = -1;
         return;
     }
-    bool may_own_elsewhere = row->assigned < 0 && kafka_list_count(assignment_of(membership->latest)) > 0 &&
-                             (is_unnamed || client->has_unnamed_fetch);
+    bool owns_other_topics = row->assigned < 0 && kafka_list_count(assignment_of(membership->latest)) > 0;
+    /* One of those may be this topic, if the assignment and the row differ in using its name or its ID. */
+    bool may_own_elsewhere = owns_other_topics && (is_unnamed(row) || client->has_unnamed_fetch);
     row->is_member = membership->latest->is_active;
     row->members = row->is_member ? membership->key.group->active.length : membership->latest->group_size;
     row->assigned = membership->lacks_assignment || may_own_elsewhere ? -1 : MAX(row->assigned, 0);
 }
 
+static void complete_consumer(const struct builder *builder, struct topic_sum *sum, const struct client_sum *client)
+{
+    struct kafka_topic_row *row = &sum->row;
+    bool is_unfetched = row->used == 0 && row->activity.requests.count == 0;
+
+    complete_records(builder, sum, client);
+    complete_requests(row, client);
+    /* Report the count as unknown, because the row for the topic's ID may include the same partitions. */
+    if (row->owned > 0 && is_unfetched && !is_unnamed(row) && client->has_unnamed_fetch) {
+        row->owned = -1;
+    }
+    if (sum->known_lags[0] == 0) {
+        row->start_lag = -1;
+    }
+    if (sum->known_lags[1] == 0) {
+        row->end_lag = -1;
+    }
+    if (sum->known_lags[2] == 0) {
+        row->fetch_lag = -1;
+    }
+    complete_membership(builder, row, client);
+}
+
+/* Sorts by descending number of records, with idle rows last, and then by client and topic. */
 static int compare_rows(const void *one, const void *other)
 {
     const struct kafka_topic_row *a = *(const struct kafka_topic_row *const *)one;
@@ -484,12 +564,20 @@ static int compare_rows(const void *one, const void *other)
     int64_t b_records = kafka_totals_all_records(&b->totals);
     int order = (a_records < b_records) - (a_records > b_records);
 
-    order = order != 0 ? order : (int)a->is_idle - (int)b->is_idle;
-    order = order != 0 ? order : kafka_names_compare(a->key.client->id, b->key.client->id);
-    order = order != 0 ? order : kafka_names_compare(a->key.client->address, b->key.client->address);
-    return order != 0 ? order
-                      : kafka_names_compare(a->key.topic != NULL ? a->key.topic->text : NULL,
-                                            b->key.topic != NULL ? b->key.topic->text : NULL);
+    if (order == 0) {
+        order = (int)a->is_idle - (int)b->is_idle;
+    }
+    if (order == 0) {
+        order = kafka_names_compare(a->key.client->id, b->key.client->id);
+    }
+    if (order == 0) {
+        order = kafka_names_compare(a->key.client->address, b->key.client->address);
+    }
+    if (order == 0) {
+        order = kafka_names_compare(a->key.topic != NULL ? a->key.topic->text : NULL,
+                                    b->key.topic != NULL ? b->key.topic->text : NULL);
+    }
+    return order;
 }
 
 static wmem_array_t *list_rows(const struct builder *builder, enum role role)

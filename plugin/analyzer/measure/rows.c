@@ -49,7 +49,9 @@ const struct kafka_metered_log *kafka_meter_find_log(const struct kafka_meter *m
     for (unsigned i = 0; i < forms.count; i++) {
         const struct kafka_metered_log *log = kafka_rows_find(&meter->logs, kafka_partition_key(forms.all[i], NULL));
         if (log != NULL && log->latest.frame != 0) {
-            latest = latest == NULL || log->latest.frame > latest->latest.frame ? log : latest;
+            if (latest == NULL || log->latest.frame > latest->latest.frame) {
+                latest = log;
+            }
         }
     }
     return latest;
@@ -72,8 +74,12 @@ struct kafka_metered_commits kafka_meter_find_commits(const struct kafka_meter *
             kafka_rows_find(&meter->commits, kafka_partition_key(forms.all[i], group));
         if (part != NULL) {
             bool is_earlier = all.first.committed.frame == 0 || part->first.committed.frame < all.first.committed.frame;
-            all.first = is_earlier ? part->first : all.first;
-            all.latest = part->latest.committed.frame > all.latest.committed.frame ? part->latest : all.latest;
+            if (is_earlier) {
+                all.first = part->first;
+            }
+            if (part->latest.committed.frame > all.latest.committed.frame) {
+                all.latest = part->latest;
+            }
         }
     }
     return all;
@@ -143,8 +149,12 @@ void kafka_setting_merge(struct kafka_setting *sum, struct kafka_setting part)
 void kafka_occurrences_merge(struct kafka_occurrences *sum, const struct kafka_occurrences *part)
 {
     if (part->count > 0) {
-        sum->first = sum->count == 0 || part->first.frame < sum->first.frame ? part->first : sum->first;
-        sum->last = part->last.frame >= sum->last.frame ? part->last : sum->last;
+        if (sum->count == 0 || part->first.frame < sum->first.frame) {
+            sum->first = part->first;
+        }
+        if (part->last.frame >= sum->last.frame) {
+            sum->last = part->last;
+        }
         sum->count += part->count;
     }
 }

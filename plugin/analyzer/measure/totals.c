@@ -121,6 +121,16 @@ static void on_range(void *context, const struct kafka_status_range *range, uint
     totals->inferred += range->status == KAFKA_STATUS_DELIVERED && ctx->set->is_inferred ? records : 0;
 }
 
+/* Returns the size that the current, compressed entry would have without compression, or -1 if that is unknown. */
+static int64_t find_uncompressed_size(const struct kafka_entries *entries)
+{
+    if (entries->parser->decompressed_size == 0 || entries->result != KAFKA_READ_OK) {
+        return -1;
+    }
+    int64_t header_size = entries->entry.kind == KAFKA_ENTRY_BATCH ? KAFKA_BATCH_RECORDS : 0;
+    return (int64_t)entries->parser->decompressed_size + header_size;
+}
+
 void kafka_totals_add_entry(struct kafka_totals *totals, struct kafka_entries *entries, bool decompress,
                             kafka_range_cb *callback, void *context)
 {
@@ -132,20 +142,23 @@ void kafka_totals_add_entry(struct kafka_totals *totals, struct kafka_entries *e
     parser->decompressed_size = 0;
     kafka_entries_count(entries, decompress && entries->result == KAFKA_READ_OK, on_range,
                         &(struct entry_context){totals, entries->set, callback, context});
-    totals->corrupt_batches += entries->result == KAFKA_READ_CORRUPT;
-    if (entries->result == KAFKA_READ_CORRUPT || !kafka_entry_has_header(entry)) {
+    if (entries->result == KAFKA_READ_CORRUPT) {
+        totals->corrupt_batches++;
+        return;
+    }
+    if (!kafka_entry_has_header(entry)) {
         return;
     }
     int64_t size = (int64_t)entry->size;
     totals->batches++;
     totals->bytes += size;
     if (codec != KAFKA_CODEC_NONE) {
-        size = parser->decompressed_size > 0 && entries->result == KAFKA_READ_OK
-                   ? (int64_t)parser->decompressed_size + (entry->kind == KAFKA_ENTRY_BATCH ? KAFKA_BATCH_RECORDS : 0)
-                   : -1;
+        size = find_uncompressed_size(entries);
     }
     kafka_add_known(&totals->uncompressed_bytes, size);
-    totals->codecs |= kafka_entry_is_control(entry) ? 0 : 1U << codec;
+    if (!kafka_entry_is_control(entry)) {
+        totals->codecs |= 1U << codec;
+    }
 }
 
 void kafka_totals_merge(struct kafka_totals *sum, const struct kafka_history *history,
