@@ -174,8 +174,10 @@ static void update_titles(void)
 
     for (const GSList *item = runs; item != NULL; item = item->next) {
         const struct kafka_table_run *run = item->data;
-        count += run->output == NULL;
-        is_text = is_text && (run->output != NULL || kafka_format_is_text(run->writer->format));
+        if (run->output == NULL) {
+            count++;
+            is_text &= kafka_format_is_text(run->writer->format);
+        }
     }
     for (const GSList *item = runs; item != NULL; item = item->next) {
         const struct kafka_table_run *run = item->data;

@@ -152,7 +152,9 @@ struct kafka_coverage kafka_coverage_counts(enum kafka_extent extent)
     } else {
         /* Any TLS connection may be the missing traffic. A broker's port is the best one to name. */
         struct kafka_omitted *encrypted = &coverage.omitted[KAFKA_OMITTED_TLS_NO_KEYS];
-        coverage.unread_tls.port = encrypted->count > 0 ? encrypted->port : coverage.unread_tls.port;
+        if (encrypted->count > 0) {
+            coverage.unread_tls.port = encrypted->port;
+        }
         *encrypted = coverage.unread_tls;
     }
     return coverage;
@@ -168,6 +170,15 @@ static bool is_same_route(const struct kafka_endpoint one[2], const struct kafka
     return kafka_addresses_equal(&one[0], &other[0]) && kafka_endpoints_equal(&one[1], &other[1]);
 }
 
+/* Returns the field for the address of one end of a leg. The direction matters only if both ends have the same one. */
+static const char *address_field(const struct kafka_endpoint *ends, size_t side)
+{
+    if (!kafka_addresses_equal(&ends[0], &ends[1])) {
+        return "addr";
+    }
+    return side == 0 ? "src" : "dst";
+}
+
 /* Returns a display filter that removes the short legs. Adjacent ones with the same route share a term. */
 static const char *leg_filter(wmem_allocator_t *scope, const struct kafka_coverage *coverage)
 {
@@ -181,8 +192,8 @@ static const char *leg_filter(wmem_allocator_t *scope, const struct kafka_covera
         }
         wmem_strbuf_append(filter, i == 0 ? "!(" : "}) && !(");
         for (size_t side = 0; side < 2; side++) {
-            const char *field = !kafka_addresses_equal(&ends[0], &ends[1]) ? "addr" : side == 0 ? "src" : "dst";
-            wmem_strbuf_append_printf(filter, "%s.%s == %s && ", ends[side].length == 4 ? "ip" : "ipv6", field,
+            const char *protocol = ends[side].length == 4 ? "ip" : "ipv6";
+            wmem_strbuf_append_printf(filter, "%s.%s == %s && ", protocol, address_field(ends, side),
                                       kafka_format_address(scope, &ends[side]));
         }
         wmem_strbuf_append_printf(filter, "tcp.port == %u && tcp.port in {%u", ends[1].port, ends[0].port);
@@ -217,7 +228,9 @@ static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct
         warning.remedy = "capture and log keys before the clients connect, as kafka-pcap record does";
     } else if (needs_keys && has_key_log()) {
         warning.option = NULL;
-        warning.problem = coverage->messages == 0 ? "not decrypted or carried no Kafka messages" : warning.problem;
+        if (coverage->messages == 0) {
+            warning.problem = "not decrypted or carried no Kafka messages";
+        }
         warning.remedy = "if this is Kafka, the key log may lack its keys: capture and log before the clients connect";
     } else if (kind == KAFKA_OMITTED_REORDERED &&
                omitted[KAFKA_OMITTED_LOST].count + omitted[KAFKA_OMITTED_TRUNCATED].count > 0) {
@@ -424,8 +437,13 @@ static void check_key_log(struct kafka_warnings *warnings, wmem_allocator_t *sco
 {
     const char *path = kafka_tls_key_log();
     const int readable = 4; /* R_OK, which Windows does not define */
+    int error = 0;
 
-    int error = g_access(path, readable) != 0 ? errno : g_file_test(path, G_FILE_TEST_IS_DIR) ? EISDIR : 0;
+    if (g_access(path, readable) != 0) {
+        error = errno;
+    } else if (g_file_test(path, G_FILE_TEST_IS_DIR)) {
+        error = EISDIR;
+    }
     if (error != 0) {
         KAFKA_WARN(warnings, "unreadable-key-log", "the TLS key log cannot be read", "correct tls.keylog_file",
                    .detail = wmem_strdup_printf(scope, "\"%s\" (%s)", path, g_strerror(error)));

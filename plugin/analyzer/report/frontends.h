@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The ways in which users run runs. Call the functions once, when the protocol is registered. */
+/* The ways in which users run tables. Call the functions once, when the protocol is registered. */
 #ifndef KAFKA_ANALYZER_REPORT_FRONTENDS_H
 #define KAFKA_ANALYZER_REPORT_FRONTENDS_H
 

@@ -35,12 +35,12 @@ void kafka_tap_register(void)
 
 bool kafka_analyzer_is_listening(void)
 {
-    bool is_wanted = false;
-
     for (size_t i = 0; i < tap_count; i++) {
-        is_wanted = is_wanted || have_tap_listener(taps[i]);
+        if (have_tap_listener(taps[i])) {
+            return true;
+        }
     }
-    return is_wanted;
+    return false;
 }
 
 static void count_late_abort(const struct kafka_tapped *message)

@@ -99,6 +99,7 @@ static bool parse_choice(const char *choices, struct kafka_option_value *value)
     return is_valid;
 }
 
+/* Parses "N", "N-M", "N-" or "-M". An omitted end leaves the range open. */
 static bool parse_range(struct kafka_option_value *value)
 {
     const char *dash = strchr(value->text, '-');
@@ -106,9 +107,15 @@ static bool parse_range(struct kafka_option_value *value)
     char *first = g_strndup(value->text, strcspn(value->text, "-"));
 
     value->last = INT64_MAX;
-    bool is_valid = (*first != '\0' || *last != '\0') &&
-                    (*first == '\0' || parse_integer(first, 0, INT64_MAX, &value->number)) &&
-                    (*last == '\0' || parse_integer(last, value->number, INT64_MAX, &value->last));
+    bool has_first = *first != '\0';
+    bool has_last = *last != '\0';
+    bool is_valid = has_first || has_last;
+    if (has_first) {
+        is_valid = parse_integer(first, 0, INT64_MAX, &value->number);
+    }
+    if (is_valid && has_last) {
+        is_valid = parse_integer(last, value->number, INT64_MAX, &value->last);
+    }
     g_free(first);
     return is_valid;
 }
@@ -232,8 +239,12 @@ char *kafka_arguments_parse(struct kafka_arguments *arguments, const char *text)
 
     for (size_t i = 0; i < arguments->count && error == NULL; i++) {
         struct kafka_option_value *value = &arguments->values[i];
-        value->text = value->text != NULL ? value->text : g_strdup(arguments->options[i].default_value);
-        error = value->text != NULL ? convert(&arguments->options[i], value) : NULL;
+        if (value->text == NULL) {
+            value->text = g_strdup(arguments->options[i].default_value);
+        }
+        if (value->text != NULL) {
+            error = convert(&arguments->options[i], value);
+        }
     }
     for (size_t i = 0; i < arguments->count && error == NULL; i++) {
         const struct kafka_option *option = &arguments->options[i];

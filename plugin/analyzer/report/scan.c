@@ -14,7 +14,11 @@ static unsigned table_count;                  /* running tables that read record
 
 void kafka_scan_count_table(bool is_running)
 {
-    table_count = is_running ? table_count + 1 : table_count - 1;
+    if (is_running) {
+        table_count++;
+    } else {
+        table_count--;
+    }
 }
 
 static kafka_wmem_result on_packet_freed(wmem_allocator_t *pool _U_, wmem_cb_event_t event _U_, void *context _U_)
@@ -25,10 +29,10 @@ static kafka_wmem_result on_packet_freed(wmem_allocator_t *pool _U_, wmem_cb_eve
 }
 
 /* The GUI keeps the selected packet while it dissects others, so the cache may still belong to that one. */
-static void begin_packet(const packet_info *pinfo, unsigned readers)
+static void begin_packet(const packet_info *pinfo, unsigned parsers)
 {
     kafka_read_cache_clear(&cache);
-    cache = (struct kafka_read_cache){readers, .max_bytes = kafka_options().max_decompressed_packet};
+    cache = (struct kafka_read_cache){parsers, .max_bytes = kafka_options().max_decompressed_packet};
     cached_packet = pinfo->pool;
     wmem_register_callback(pinfo->pool, on_packet_freed, NULL);
 }

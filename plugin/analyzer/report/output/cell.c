@@ -17,10 +17,16 @@ const struct kafka_companion *kafka_companion_of(enum kafka_cell_type type)
     static const struct kafka_companion broker = {"_address",
                                                   "TLS server name or IP address of the broker, with the port"};
 
-    return type == KAFKA_CELL_BYTES    ? &bytes
-           : type == KAFKA_CELL_TOPIC  ? &topic
-           : type == KAFKA_CELL_BROKER ? &broker
-                                       : NULL;
+    switch (type) {
+    case KAFKA_CELL_BYTES:
+        return &bytes;
+    case KAFKA_CELL_TOPIC:
+        return &topic;
+    case KAFKA_CELL_BROKER:
+        return &broker;
+    default:
+        return NULL;
+    }
 }
 
 struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_cell *companion)
@@ -199,12 +205,19 @@ static void append_text_time(GString *out, int64_t milliseconds)
 /* Appends thousandths with three significant digits, but with at most two decimals and all of the integer part. */
 static void append_rounded(GString *out, int64_t thousandths, const char *unit)
 {
-    int decimals = thousandths == 0 ? 0 : (thousandths < 9995) + (thousandths < 99950);
-    int64_t step = decimals == 2 ? 10 : decimals == 1 ? 100 : 1000;
-    bool is_tiny = thousandths > 0 && thousandths < 5;
-
-    g_string_append(out, is_tiny ? "<" : "");
-    append_quantity(out, is_tiny ? 1 : (thousandths + step / 2) / step, decimals, unit);
+    /* The limits 9995 and 99950 are the first values that round up to 10.0 and 100. */
+    if (thousandths == 0) {
+        append_quantity(out, 0, 0, unit);
+    } else if (thousandths > 0 && thousandths < 5) {
+        g_string_append_c(out, '<');
+        append_quantity(out, 1, 2, unit);
+    } else if (thousandths < 9995) {
+        append_quantity(out, (thousandths + 5) / 10, 2, unit);
+    } else if (thousandths < 99950) {
+        append_quantity(out, (thousandths + 50) / 100, 1, unit);
+    } else {
+        append_quantity(out, (thousandths + 500) / 1000, 0, unit);
+    }
 }
 
 bool kafka_cell_append_with_unit(GString *out, const struct kafka_cell *cell, enum kafka_unit unit, bool is_sortable)
@@ -217,7 +230,9 @@ bool kafka_cell_append_with_unit(GString *out, const struct kafka_cell *cell, en
     char duration[KAFKA_DURATION_SIZE];
     int64_t value = cell->integer;
 
-    unit = cell->type == KAFKA_CELL_INTEGER ? unit : KAFKA_UNIT_NONE;
+    if (cell->type != KAFKA_CELL_INTEGER) {
+        unit = KAFKA_UNIT_NONE;
+    }
     if (cell->type == KAFKA_CELL_SECONDS && is_sortable) {
         append_quantity(out, value, 6, " s");
     } else if (cell->type == KAFKA_CELL_SECONDS) {

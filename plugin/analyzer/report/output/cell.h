@@ -20,7 +20,7 @@ struct kafka_cell kafka_cell_split(const struct kafka_cell *cell, struct kafka_c
 /* Appends a JSON value. Topics and brokers must have been split, and bytes must be text. */
 void kafka_cell_append_json(GString *out, const struct kafka_cell *cell);
 
-/* Appends a cell for a human reader, shortened to about `width` characters. Null is "-". */
+/* Appends a cell as text for people, shortened to about `width` characters. Null is "-". */
 void kafka_cell_append_text(GString *out, const struct kafka_cell *cell, size_t width, bool shows_address);
 
 /*

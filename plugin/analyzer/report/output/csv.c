@@ -38,7 +38,7 @@ static void append_field(GString *out, const struct kafka_cell *cell)
     }
 }
 
-/* Appends both fields of a bytes cell. CSV readers do not undo escapes, so text that would need them is base64 too. */
+/* Appends both fields of a bytes cell. CSV parsers do not undo escapes, so text that would need them is base64 too. */
 static void append_bytes(GString *out, const struct kafka_cell *cell)
 {
     size_t start = out->len;

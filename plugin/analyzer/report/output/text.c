@@ -31,7 +31,10 @@ static size_t max_width(const struct kafka_column *column)
 {
     bool is_list = column->type == KAFKA_CELL_STRINGS || column->type == KAFKA_CELL_INTEGERS;
 
-    return column->text_width > 0 ? column->text_width : is_list ? LIST_WIDTH : KAFKA_TOPIC_NAME_MAX;
+    if (column->text_width > 0) {
+        return column->text_width;
+    }
+    return is_list ? LIST_WIDTH : KAFKA_TOPIC_NAME_MAX;
 }
 
 static void drop_hidden_columns(struct kafka_writer *writer)
@@ -83,7 +86,9 @@ static size_t fit_columns(struct kafka_writer *writer)
     size_t last_width = 0;
 
     for (size_t i = 0; i < writer->column_count; i++) {
-        width += is_shown(&writer->columns[i]) ? writer->columns[i].width + COLUMN_GAP : 0;
+        if (is_shown(&writer->columns[i])) {
+            width += writer->columns[i].width + COLUMN_GAP;
+        }
     }
     for (size_t i = writer->column_count; i-- > 0 && width > limit + COLUMN_GAP;) {
         struct kafka_output_column *output = &writer->columns[i];
@@ -96,7 +101,9 @@ static size_t fit_columns(struct kafka_writer *writer)
         width--;
     }
     for (size_t i = 0; i < writer->column_count; i++) {
-        last_width = is_shown(&writer->columns[i]) ? writer->columns[i].width : last_width;
+        if (is_shown(&writer->columns[i])) {
+            last_width = writer->columns[i].width;
+        }
     }
     return width - last_width;
 }

@@ -81,12 +81,14 @@ static const struct kafka_writer *last_writer;
 
 static void prepend_title(struct kafka_writer *writer, const char *text)
 {
-    char *title = g_strdup_printf(
-        "%s== %s", writer->is_continuation || (writer->file == stdout && last_writer != NULL) ? "\n" : "", text);
+    bool follows_output = writer->is_continuation || (writer->file == stdout && last_writer != NULL);
+    char *title = g_strdup_printf("%s== %s", follows_output ? "\n" : "", text);
 
     g_string_prepend(writer->line, title);
     g_free(title);
-    last_writer = writer->file == stdout ? writer : last_writer;
+    if (writer->file == stdout) {
+        last_writer = writer;
+    }
 }
 
 void kafka_writer_end_title(struct kafka_writer *writer)

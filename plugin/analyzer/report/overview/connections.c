@@ -84,16 +84,36 @@ static const char *describe_end(const struct kafka_link *link)
     return kafka_link_is_attempt(link) && kafka_link_has_failed(link) ? "unanswered" : link->closed.description;
 }
 
+/* Returns the nanoseconds from a connection's first packet to its close or, if it is still open, its last packet. */
+static int64_t find_duration(const struct kafka_link *link)
+{
+    const nstime_t *start = &link->tcp->first.time;
+
+    if (link->closed.frame != 0) {
+        return kafka_time_between(start, &link->closed.time);
+    }
+    const struct kafka_tcp_flow *last =
+        link->client->last.frame > link->server->last.frame ? link->client : link->server;
+    return kafka_time_between(start, &last->last.time);
+}
+
+/* Returns the side that closed a connection, or NULL if it is open or only one direction was captured. */
+static const char *find_closing_side(const struct kafka_link *link)
+{
+    bool has_both_sides = !link->closed.is_one_way && link->client->last.frame != 0;
+
+    if (link->closed.frame == 0 || !has_both_sides) {
+        return NULL;
+    }
+    return link->closed.by_client ? "client" : "broker";
+}
+
 static void add_row(struct kafka_table_run *run, const struct kafka_link *link)
 {
     wmem_allocator_t *scope = run->scope;
     const struct kafka_tcp *tcp = link->tcp;
     const struct kafka_broker_peer peer = kafka_peer_of(link->server);
-    const struct kafka_tcp_flow *last =
-        link->client->last.frame > link->server->last.frame ? link->client : link->server;
-    int64_t duration =
-        kafka_time_between(&tcp->first.time, link->closed.frame != 0 ? &link->closed.time : &last->last.time);
-    bool has_both_sides = !link->closed.is_one_way && link->client->last.frame != 0;
+    int64_t duration = find_duration(link);
     struct kafka_tcp_path path = {0};
 
     kafka_tcp_path_add(&path, scope, link);
@@ -105,8 +125,7 @@ static void add_row(struct kafka_table_run *run, const struct kafka_link *link)
         [COLUMN_BROKER] = kafka_cell_broker(wmem_memdup(scope, &peer, sizeof peer)),
         [COLUMN_DURATION] = kafka_cell_if(duration >= 0, kafka_cell_nanoseconds(duration)),
         [COLUMN_ENDED] = kafka_cell_string(describe_end(link)),
-        [COLUMN_ENDED_BY] = kafka_cell_if(link->closed.frame != 0 && has_both_sides,
-                                          kafka_cell_string(link->closed.by_client ? "client" : "broker")),
+        [COLUMN_ENDED_BY] = kafka_cell_string(find_closing_side(link)),
         [COLUMN_TLS_ERROR] =
             kafka_cell_string(tcp->tls_failure != NULL ? kafka_tls_failure_name(scope, tcp->tls_failure) : NULL),
         [COLUMN_TLS_VERSION] = kafka_cell_string(tcp->tls_version),

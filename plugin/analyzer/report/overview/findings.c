@@ -331,7 +331,9 @@ static struct kafka_finding_report evaluate(struct kafka_table_run *run, const s
         if ((!is_filtered || kafka_finding_is_selected(state->selection, found.finding)) &&
             kafka_focus_includes_finding(state->result.focus, found.finding)) {
             kafka_list_add(&state->selected, scope, (const void *)&found.finding, sizeof(struct kafka_finding *));
-            g_array_append_vals(state->result.findings, &found, run->is_live ? 0 : 1);
+            if (!run->is_live) {
+                g_array_append_vals(state->result.findings, &found, 1);
+            }
         }
     }
     state->hidden = kafka_list_count(detected.findings) - kafka_list_count(state->selected);
@@ -387,10 +389,17 @@ static const char *describe_absence(const struct kafka_table_run *run, const str
     if (examined == NULL || examined->messages == 0) {
         return "No Kafka messages could be read";
     }
-    return wmem_strdup_printf(run->scope, "No findings%s%s%s%s", run->period != NULL && !run->is_part ? " for " : "",
-                              run->period != NULL && !run->is_part ? run->warnings.period : "",
-                              state->hidden > 0 ? " match the filter" : "",
-                              state->result.gaps != NULL ? " in what could be read" : "");
+    wmem_strbuf_t *text = wmem_strbuf_new(run->scope, "No findings");
+    if (run->period != NULL && !run->is_part) {
+        wmem_strbuf_append_printf(text, " for %s", run->warnings.period);
+    }
+    if (state->hidden > 0) {
+        wmem_strbuf_append(text, " match the filter");
+    }
+    if (state->result.gaps != NULL) {
+        wmem_strbuf_append(text, " in what could be read");
+    }
+    return wmem_strbuf_get_str(text);
 }
 
 static void append_absence(const struct kafka_table_run *run, const struct kafka_examined *examined, GString *line)

@@ -93,10 +93,16 @@ static const char *name_of(const struct context *context, const struct kafka_cli
     const int64_t *hosts = kafka_lru_find(context->hosts, &(struct kafka_key){.name = client->id});
     const char **name = kafka_lru_get(context->names, &(struct kafka_key){.client = client});
 
-    if (*name == NULL) {
-        *name = client->id == NULL && client->address != NULL         ? client->address
-                : client->id == NULL || (hosts != NULL && *hosts > 1) ? kafka_describe_client(context->report, client)
-                                                                      : client->id;
+    if (*name != NULL) {
+        return *name;
+    }
+    bool is_id_shared = hosts != NULL && *hosts > 1;
+    if (client->id == NULL && client->address != NULL) {
+        *name = client->address;
+    } else if (client->id == NULL || is_id_shared) {
+        *name = kafka_describe_client(context->report, client);
+    } else {
+        *name = client->id;
     }
     return *name;
 }
@@ -259,7 +265,9 @@ static void append_lookups(const struct context *context, wmem_strbuf_t *line)
     for (size_t i = 0; i < array_length(lists); i++) {
         KAFKA_FOR_EACH (const struct kafka_topic_row, row, lists[i]) {
             int64_t count = row->is_idle && row->records == 0 ? row->activity.lookups.count : 0;
-            unused = count >= MIN_LOOKUPS && (unused == NULL || count > unused->activity.lookups.count) ? row : unused;
+            if (count >= MIN_LOOKUPS && (unused == NULL || count > unused->activity.lookups.count)) {
+                unused = row;
+            }
         }
     }
     put_own(context, "unused_topic_lookups", kafka_cell_integer(unused != NULL ? unused->activity.lookups.count : 0),
@@ -274,6 +282,7 @@ static void append_lookups(const struct context *context, wmem_strbuf_t *line)
 static void describe_requests(const struct context *context, wmem_strbuf_t *line)
 {
     const struct kafka_client_row *slowest = NULL;
+    int64_t max_time = 0;
     struct standout errors = {0};
     struct standout routine = {0};
     int64_t requests = 0;
@@ -286,14 +295,17 @@ static void describe_requests(const struct context *context, wmem_strbuf_t *line
         without_acks += row->without_acks;
         add(&routine, row->routine, name_of(context, row->key.client));
         add(&errors, row->errors, name_of(context, row->key.client));
-        slowest = row->slowest > (slowest != NULL ? slowest->slowest : 0) ? row : slowest;
+        if (row->slowest > max_time) {
+            max_time = row->slowest;
+            slowest = row;
+        }
     }
     put_count(context, "sent", requests);
     put_count(context, "answered", responses);
     put_count(context, "without_acks", without_acks);
     put_sum(context, "routine_errors", &routine);
     put_sum(context, "errors", &errors);
-    put_own(context, "max_processing_time", kafka_cell_nanoseconds(slowest != NULL ? slowest->slowest : 0),
+    put_own(context, "max_processing_time", kafka_cell_nanoseconds(max_time),
             slowest != NULL ? name_of(context, slowest->key.client) : NULL);
     int64_t round_trip = slowest != NULL ? slowest->slowest_round_trip : -1;
     put_own(context, "excluded_round_trip", kafka_cell_nanoseconds(round_trip),
@@ -347,35 +359,53 @@ static struct kafka_lru *collect_contacts(const struct context *context)
     return all;
 }
 
+/* Returns whether a producer wrote to a topic for at least CONTACT_TIME, and kept requesting its metadata meanwhile. */
+static bool keeps_looking_up(const struct kafka_activity *activity)
+{
+    const struct kafka_occurrences *writes = &activity->requests;
+    int64_t length = kafka_time_between(&writes->first.time, &writes->last.time);
+
+    if (length < CONTACT_TIME || activity->lookups.count < MIN_LOOKUPS + length / CONTACT_TIME) {
+        return false;
+    }
+    return kafka_time_between(&writes->first.time, &activity->lookups.last.time) >= CONTACT_TIME / 2;
+}
+
 /* Counts the partitions whose leaders a producer did not contact, and sets `first` unless the result is 0. */
 static int64_t count_uncontacted(const struct context *context, const struct kafka_lru *contacts,
                                  const struct kafka_topic_row *row, const struct kafka_partition **first)
 {
     const struct kafka_occurrences *writes = &row->activity.requests;
     struct kafka_key key = {.address = row->key.client->address, .number = -1};
-    const uint32_t *unidentified = kafka_lru_find(contacts, &key); /* before the writes, it is bootstrapping */
-    int64_t length = kafka_time_between(&writes->first.time, &writes->last.time);
+    const uint32_t *unidentified = kafka_lru_find(contacts, &key); /* frame of a contact with an unknown broker */
     int32_t contacted = -1;
     bool has_several = false; /* contacted leaders, so the capture was not taken at one broker */
     int64_t count = 0;
 
     /* Only the repeated lookups distinguish a missing leader from a capture filter. */
-    if (length < CONTACT_TIME || row->activity.lookups.count < MIN_LOOKUPS + length / CONTACT_TIME ||
-        kafka_time_between(&writes->first.time, &row->activity.lookups.last.time) < CONTACT_TIME / 2 ||
-        (unidentified != NULL && *unidentified >= writes->first.frame)) {
+    if (!keeps_looking_up(&row->activity)) {
+        return 0;
+    }
+    /* An unidentified broker may be the missing leader. Before the writes, such a contact is only bootstrapping. */
+    if (unidentified != NULL && *unidentified >= writes->first.frame) {
         return 0;
     }
     for (int32_t i = 0; i < row->partitions; i++) {
         const struct kafka_partition *partition =
             kafka_partition_get(context->report->history->model->topics, row->key.topic, i);
         const struct kafka_leadership *led = kafka_partition_leadership(partition);
+        if (led->leader < 0) {
+            continue;
+        }
         key.number = led->leader;
-        if (led->leader >= 0 && kafka_lru_find(contacts, &key) != NULL) {
+        if (kafka_lru_find(contacts, &key) != NULL) {
             has_several |= contacted >= 0 && contacted != led->leader;
             contacted = led->leader;
-        } else if (led->leader >= 0 && !led->is_disputed &&
-                   kafka_time_between(&led->named.time, &writes->last.time) >= CONTACT_TIME && count++ == 0) {
-            *first = partition;
+        } else if (!led->is_disputed && kafka_time_between(&led->named.time, &writes->last.time) >= CONTACT_TIME) {
+            if (count == 0) {
+                *first = partition;
+            }
+            count++;
         }
     }
     return has_several ? count : 0;
@@ -427,7 +457,9 @@ static void describe_writes(const struct context *context, wmem_strbuf_t *line)
         add_to(&duplicates, sums, totals->records[KAFKA_STATUS_DUPLICATE], name);
         acknowledged += totals->records[KAFKA_STATUS_ACKNOWLEDGED];
         is_incomplete |= row->activity.lacks_records;
-        failing = failing == NULL && row->records == 0 && totals->records[KAFKA_STATUS_FAILED] > 0 ? row : failing;
+        if (failing == NULL && row->records == 0 && totals->records[KAFKA_STATUS_FAILED] > 0) {
+            failing = row;
+        }
     }
     put_sum(context, "sent", &sent);
     put_count(context, "acknowledged", acknowledged);
@@ -532,7 +564,9 @@ static void append_created(const struct context *context, wmem_strbuf_t *line)
         bool is_waiting = row->activity.has_created && !row->is_idle && row->records == 0;
         if (is_waiting && kafka_lru_find(read, &(struct kafka_key){.topic = row->key.topic}) == NULL) {
             add_to(&created, sums, 1, name_of(context, row->key.client));
-            first = first != NULL ? first : row;
+            if (first == NULL) {
+                first = row;
+            }
         }
     }
     put_sum(context, "empty_created_topics", &created);
@@ -578,10 +612,11 @@ static void describe_reads(const struct context *context, wmem_strbuf_t *line)
         (struct kafka_measured_value){"max_committed_lag", kafka_cell_if(has_lag, kafka_cell_integer(lag.largest)),
                                       lag.name, kafka_cell_integer(lag.largest)});
     context->line->is_partial = is_incomplete;
-    wmem_strbuf_append(line, delivered == 0 && (is_incomplete || context->has_gap)
-                                 ? "deliveries unknown"
-                                 : wmem_strdup_printf(context->report->scope, "%s%" PRId64 " consumed",
-                                                      is_incomplete ? "at least " : "", delivered));
+    if (delivered == 0 && (is_incomplete || context->has_gap)) {
+        wmem_strbuf_append(line, "deliveries unknown");
+    } else {
+        wmem_strbuf_append_printf(line, "%s%" PRId64 " consumed", is_incomplete ? "at least " : "", delivered);
+    }
     append_count(line, &redelivered, "redelivered");
     append_count(line, &skipped, "skipped");
     append_records(context, line, context->measured->consumers);
@@ -642,7 +677,9 @@ static void describe_groups(const struct context *context, wmem_strbuf_t *line)
         }
         members += row->members;
         add(&idle, row->idle, row->key.group->id);
-        silent = silent == NULL && kafka_has_silent_members(row) ? row : silent;
+        if (silent == NULL && kafka_has_silent_members(row)) {
+            silent = row;
+        }
     }
     put_count(context, "members", members);
     put_sum(context, "without_partitions", &idle);
@@ -716,10 +753,15 @@ static void describe_encrypted(const struct context *context, wmem_strbuf_t *lin
             continue;
         }
         others++;
-        largest = largest != NULL ? largest : path;
-        busiest = path->turns.sent.count > turns.largest ? path : busiest;
-        longest =
-            longest == NULL || path->round_trip.time > longest->round_trip.time + MIN_EXCESS_TIME ? path : longest;
+        if (largest == NULL) {
+            largest = path;
+        }
+        if (path->turns.sent.count > turns.largest) {
+            busiest = path;
+        }
+        if (longest == NULL || path->round_trip.time > longest->round_trip.time + MIN_EXCESS_TIME) {
+            longest = path;
+        }
         add(&turns, path->turns.sent.count, path_name(context, path));
     }
     put_count(context, "connections", context->encrypted);

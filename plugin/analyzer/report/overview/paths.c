@@ -51,8 +51,13 @@ static int compare_paths(const void *one, const void *other)
     int64_t b_bytes = kafka_add64(b->bytes_sent, b->bytes_received);
     int order = (int)b->first->is_encrypted - (int)a->first->is_encrypted;
 
-    order = order != 0 ? order : (a_bytes < b_bytes) - (a_bytes > b_bytes);
-    return order != 0 ? order : (a->first > b->first) - (a->first < b->first);
+    if (order == 0) {
+        order = (a_bytes < b_bytes) - (a_bytes > b_bytes);
+    }
+    if (order == 0) {
+        order = (a->first > b->first) - (a->first < b->first);
+    }
+    return order;
 }
 
 wmem_array_t *kafka_tcp_paths_collect(const struct kafka_finding_report *report, struct kafka_links links)

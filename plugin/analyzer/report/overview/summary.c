@@ -189,6 +189,17 @@ static struct subject *get_client(const struct kafka_table_run *run, struct kafk
     return subject;
 }
 
+/* Extends a period so that it includes the times from `from` to `to`. Its ends may still be unset. */
+static void extend_period(nstime_t *first, nstime_t *last, const nstime_t *from, const nstime_t *to)
+{
+    if (nstime_is_unset(first) || nstime_cmp(from, first) < 0) {
+        *first = *from;
+    }
+    if (nstime_is_unset(last) || nstime_cmp(to, last) > 0) {
+        *last = *to;
+    }
+}
+
 static void on_message(struct kafka_table_run *run, const struct kafka_tapped *message)
 {
     struct summary *summary = run->state;
@@ -197,13 +208,14 @@ static void on_message(struct kafka_table_run *run, const struct kafka_tapped *m
     struct traffic *broker =
         kafka_lru_get(summary->brokers, &(struct kafka_key){.object = &message->connection->broker});
 
-    broker->requests += message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL;
+    if (message->pdu->kind == KAFKA_PDU_REQUEST && message->pdu->exchange != NULL) {
+        broker->requests++;
+    }
     broker->errors += kafka_count_errors(message->decoded);
     if (sender->group != NULL && sender->member != NULL) {
         get_group(run, sender->group->id)->group = sender->group;
     }
-    summary->first = nstime_is_unset(&summary->first) || nstime_cmp(now, &summary->first) < 0 ? *now : summary->first;
-    summary->last = nstime_is_unset(&summary->last) || nstime_cmp(now, &summary->last) > 0 ? *now : summary->last;
+    extend_period(&summary->first, &summary->last, now, now);
 }
 
 /* A broker with several listeners or addresses is shown with the first. */
@@ -494,10 +506,7 @@ static int64_t set_period(const struct kafka_table_run *run, const struct kafka_
     nstime_t last = summary->last;
 
     if (history != NULL && history->tcp->has_segments && run->arguments.filter == NULL) {
-        first = nstime_is_unset(&first) || nstime_cmp(&history->tcp->first_time, &first) < 0 ? history->tcp->first_time
-                                                                                             : first;
-        last =
-            nstime_is_unset(&last) || nstime_cmp(&history->tcp->last_time, &last) > 0 ? history->tcp->last_time : last;
+        extend_period(&first, &last, &history->tcp->first_time, &history->tcp->last_time);
     }
     if (nstime_is_unset(&first)) {
         return 0;
@@ -521,13 +530,20 @@ static int compare_subjects(const void *one, const void *other)
     const struct kafka_cell *b = (*(struct subject *const *)other)->cells;
     int order = compare_counts(a[KAFKA_SUMMARY_NOT_IN_METADATA].integer, b[KAFKA_SUMMARY_NOT_IN_METADATA].integer);
 
-    order = order != 0 ? order : compare_counts(a[KAFKA_SUMMARY_END_LAG].integer, b[KAFKA_SUMMARY_END_LAG].integer);
-    order = order != 0
-                ? order
-                : compare_counts(kafka_add64(a[KAFKA_SUMMARY_PRODUCED].integer, a[KAFKA_SUMMARY_CONSUMED].integer),
-                                 kafka_add64(b[KAFKA_SUMMARY_PRODUCED].integer, b[KAFKA_SUMMARY_CONSUMED].integer));
-    order = order != 0 ? order : compare_counts(a[KAFKA_SUMMARY_REQUESTS].integer, b[KAFKA_SUMMARY_REQUESTS].integer);
-    return order != 0 ? order : compare_counts(b[KAFKA_SUMMARY_BROKER].integer, a[KAFKA_SUMMARY_BROKER].integer);
+    if (order == 0) {
+        order = compare_counts(a[KAFKA_SUMMARY_END_LAG].integer, b[KAFKA_SUMMARY_END_LAG].integer);
+    }
+    if (order == 0) {
+        order = compare_counts(kafka_add64(a[KAFKA_SUMMARY_PRODUCED].integer, a[KAFKA_SUMMARY_CONSUMED].integer),
+                               kafka_add64(b[KAFKA_SUMMARY_PRODUCED].integer, b[KAFKA_SUMMARY_CONSUMED].integer));
+    }
+    if (order == 0) {
+        order = compare_counts(a[KAFKA_SUMMARY_REQUESTS].integer, b[KAFKA_SUMMARY_REQUESTS].integer);
+    }
+    if (order == 0) {
+        order = compare_counts(b[KAFKA_SUMMARY_BROKER].integer, a[KAFKA_SUMMARY_BROKER].integer);
+    }
+    return order;
 }
 
 static void add_section(struct kafka_table_run *run, enum section section, int64_t duration)

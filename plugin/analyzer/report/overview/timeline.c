@@ -146,8 +146,13 @@ static void add_event(struct kafka_table_run *run, const struct kafka_timeline_e
     /* Text has no column for the partitions. A single one precedes the description, and several follow it. */
     if (event->partitions != NULL && run->writer->format == &kafka_text_format) {
         kafka_cell_append_text(text, &row[COLUMN_PARTITIONS], PARTITIONS_WIDTH, false);
-        gssize position = kafka_list_count(event->partitions) == 1 ? -1 : 0;
-        g_string_insert(g_string_insert(text, position, ": "), position, event->description);
+        if (kafka_list_count(event->partitions) == 1) {
+            g_string_append(text, ": ");
+            g_string_append(text, event->description);
+        } else {
+            g_string_prepend(text, ": ");
+            g_string_prepend(text, event->description);
+        }
         row[COLUMN_DESCRIPTION] = kafka_cell_string(text->str);
     }
     kafka_run_add_row(run, row);

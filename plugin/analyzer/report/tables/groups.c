@@ -91,6 +91,14 @@ static struct kafka_cell text_cell(const struct source *source, const char *text
                            (struct kafka_name){(const uint8_t *)text, text != NULL ? strlen(text) : 0});
 }
 
+static const char *event_name(const struct kafka_member_event *event)
+{
+    if (event->is_removal) {
+        return "removed";
+    }
+    return event->is_leave ? "leave" : "join";
+}
+
 static void add_event(void *data, void *context)
 {
     const struct kafka_member_event *event = data;
@@ -99,9 +107,7 @@ static void add_event(void *data, void *context)
     const char *member =
         event->is_leave ? event->member : kafka_identity_name(source->message, KAFKA_IDENTITY_MEMBER_ID);
     struct kafka_cell row[COLUMN_COUNT] = {
-        [COLUMN_EVENT] = kafka_cell_string(event->is_removal ? "removed"
-                                           : event->is_leave ? "leave"
-                                                             : "join"),
+        [COLUMN_EVENT] = kafka_cell_string(event_name(event)),
         [COLUMN_MEMBER] = text_cell(source, member != NULL ? member : event->instance),
         [COLUMN_REASON] = text_cell(source, event->reason),
     };
@@ -141,10 +147,16 @@ static void add_error(void *context, const struct kafka_response_error *error)
 
 static const char *change_name(int16_t api_key, int32_t generation)
 {
-    if (api_key == KAFKA_API_JOIN_GROUP || api_key == KAFKA_API_SYNC_GROUP) {
-        return api_key == KAFKA_API_JOIN_GROUP ? "joined" : "synced";
+    if (api_key == KAFKA_API_JOIN_GROUP) {
+        return "joined";
     }
-    return generation >= 0 ? "epoch" : generation == KAFKA_EPOCH_STATIC_LEAVE ? "left temporarily" : "left";
+    if (api_key == KAFKA_API_SYNC_GROUP) {
+        return "synced";
+    }
+    if (generation >= 0) {
+        return "epoch";
+    }
+    return generation == KAFKA_EPOCH_STATIC_LEAVE ? "left temporarily" : "left";
 }
 
 /* Returns a cell in the run's scope. An assignment that is carried over to later epochs is copied only once. */
@@ -203,8 +215,12 @@ static void on_untracked_response(const struct source *source)
     }
     const struct kafka_membership now =
         kafka_membership_read(source->message->pinfo->pool, source->message->pinfo->pool, &body, NULL);
-    if (now.is_accepted && (source->api_key == KAFKA_API_JOIN_GROUP || source->api_key == KAFKA_API_SYNC_GROUP ||
-                            now.assignment != NULL || now.generation < 0)) {
+    if (!now.is_accepted) {
+        return;
+    }
+    bool is_rebalance_step = source->api_key == KAFKA_API_JOIN_GROUP || source->api_key == KAFKA_API_SYNC_GROUP;
+    bool has_left = now.generation < 0;
+    if (is_rebalance_step || has_left || now.assignment != NULL) {
         add_change(source, &(struct kafka_member_change){now, -1});
     }
 }

@@ -193,9 +193,13 @@ static int compare_times(const void *a, const void *b)
 
 static const char *key_name(const struct key *key)
 {
-    return key->broker != NULL  ? kafka_table_broker(key->broker).address
-           : key->topic != NULL ? key->topic->text
-                                : key->client_id;
+    if (key->broker != NULL) {
+        return kafka_table_broker(key->broker).address;
+    }
+    if (key->topic != NULL) {
+        return key->topic->text;
+    }
+    return key->client_id;
 }
 
 /* Sorts by descending total processing time. */
@@ -205,8 +209,13 @@ static int compare_series(const void *a, const void *b)
     const struct series *right = b;
     int order = compare_times(&right->totals[PROCESSING], &left->totals[PROCESSING]);
 
-    order = order != 0 ? order : strcmp(left->key.api, right->key.api);
-    return order != 0 ? order : g_strcmp0(key_name(&left->key), key_name(&right->key));
+    if (order == 0) {
+        order = strcmp(left->key.api, right->key.api);
+    }
+    if (order == 0) {
+        order = g_strcmp0(key_name(&left->key), key_name(&right->key));
+    }
+    return order;
 }
 
 /* Returns a nearest-rank percentile. */

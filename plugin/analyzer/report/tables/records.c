@@ -279,17 +279,32 @@ static struct kafka_cell age_cell(const struct records *records, const struct ka
     return kafka_cell_seconds(&age);
 }
 
-/* A record without a timestamp passes from= and to=, so that the caller can count it. */
-static bool is_selected(const struct kafka_option_value *values, const struct kafka_data_record *record)
+/* Applies the options from= and to=. A record without a timestamp passes, so that the caller can count it. */
+static bool is_in_period(const struct kafka_option_value *values, const struct kafka_data_record *record)
 {
     const struct kafka_option_value *from = &values[OPTION_FROM];
     const struct kafka_option_value *to = &values[OPTION_TO];
+
+    if (record->timestamp == -1) {
+        return true;
+    }
+    bool is_too_early = from->text != NULL && record->timestamp < from->number;
+    bool is_too_late = to->text != NULL && record->timestamp > to->number;
+    return !is_too_early && !is_too_late;
+}
+
+static bool has_key(const struct kafka_data_record *record, const char *key)
+{
+    return !record->key.is_null && record->key.length == strlen(key) &&
+           memcmp(record->data + record->key.offset, key, record->key.length) == 0;
+}
+
+/* Applies the options from=, to= and key=. */
+static bool is_selected(const struct kafka_option_value *values, const struct kafka_data_record *record)
+{
     const char *key = values[OPTION_KEY].text;
 
-    return (from->text == NULL || record->timestamp == -1 || record->timestamp >= from->number) &&
-           (to->text == NULL || record->timestamp == -1 || record->timestamp <= to->number) &&
-           (key == NULL || (!record->key.is_null && record->key.length == strlen(key) &&
-                            memcmp(record->data + record->key.offset, key, record->key.length) == 0));
+    return is_in_period(values, record) && (key == NULL || has_key(record, key));
 }
 
 static void on_record(void *context, const struct kafka_data_record *record)
@@ -357,15 +372,25 @@ static void on_entry(void *context, struct kafka_entries *entries)
     kafka_scan_records(records->message, entries, on_record, run);
 }
 
+/* Applies the options followers=, partition= and topic=. A set whose partition is unknown passes partition=. */
+static bool is_set_selected(struct kafka_table_run *run, const struct kafka_record_set *set)
+{
+    if (set->is_replication && run->options[OPTION_FOLLOWERS].number == 0) {
+        return false;
+    }
+    if (set->ref.partition >= 0 && !kafka_option_includes(&run->options[OPTION_PARTITION], set->ref.partition)) {
+        return false;
+    }
+    return kafka_topic_selection_includes(&run->topic, set);
+}
+
 static void add_set(struct kafka_table_run *run, const struct kafka_record_set *set)
 {
     struct records *records = run->state;
     const struct kafka_tapped *message = records->message;
     struct kafka_cell *row = records->row;
 
-    if ((set->is_replication && run->options[OPTION_FOLLOWERS].number == 0) ||
-        (set->ref.partition >= 0 && !kafka_option_includes(&run->options[OPTION_PARTITION], set->ref.partition)) ||
-        !kafka_topic_selection_includes(&run->topic, set)) {
+    if (!is_set_selected(run, set)) {
         return;
     }
     row[COLUMN_FRAME] = kafka_cell_integer(message->pinfo->num);

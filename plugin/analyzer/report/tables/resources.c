@@ -40,7 +40,10 @@ static const char *saved(const struct walk *walk, enum kafka_meaning meaning)
     return walk->texts[meaning] != NULL ? walk->texts[meaning] : "";
 }
 
-/* The permission is the last field of an ACL, and the host is the only one without a meaning. */
+/*
+ * Saves each field of an ACL under its meaning, and lists the ACL at the permission, which is its last field. The host
+ * is saved under KAFKA_MEANING_NONE, because it is the only field to which the schema assigns no meaning.
+ */
 static void on_acl_leaf(void *context, const struct kafka_partition_ref *ref _U_, const struct kafka_leaf *leaf)
 {
     struct walk *walk = context;
@@ -61,7 +64,10 @@ static void drop_last(struct kafka_elements *list)
     g_array_remove_index(list->array, list->array->len - 1);
 }
 
-/* A topic's element is replaced by its partitions, and a partition's element by one with the offset. */
+/*
+ * Lists each topic or partition once, in as much detail as the message has. The fields arrive one at a time, so each
+ * replaces the less specific entry before it: "orders" becomes "orders 0", and then "orders 0: before 42".
+ */
 static void on_topic_leaf(struct walk *walk, const struct kafka_partition_ref *ref, const struct kafka_leaf *leaf)
 {
     const struct kafka_topic *topic = kafka_table_topic_of(&ref->topic);

@@ -116,25 +116,47 @@ static const char *api_of(const struct kafka_partition_row *row)
     return row->key.client != NULL ? kafka_api_text(row->key.api_key) : NULL;
 }
 
+static const char *topic_of(const struct kafka_partition_row *row)
+{
+    return row->key.topic != NULL ? row->key.topic->text : NULL;
+}
+
+static const char *group_of(const struct kafka_partition_row *row)
+{
+    return row->key.group != NULL ? row->key.group->id : NULL;
+}
+
+static int compare_clients(const struct kafka_client *one, const struct kafka_client *other)
+{
+    int order = g_strcmp0(one->id, other->id);
+
+    return order != 0 ? order : g_strcmp0(one->address, other->address);
+}
+
 static int compare_rows(const void *a, const void *b)
 {
     const struct kafka_partition_row *left = *(const struct kafka_partition_row *const *)a;
     const struct kafka_partition_row *right = *(const struct kafka_partition_row *const *)b;
     const struct kafka_row_key *one = &left->key;
     const struct kafka_row_key *other = &right->key;
-    int order =
-        g_strcmp0(one->topic != NULL ? one->topic->text : NULL, other->topic != NULL ? other->topic->text : NULL);
+    int order = g_strcmp0(topic_of(left), topic_of(right));
 
-    order = order != 0 ? order : (one->partition > other->partition) - (one->partition < other->partition);
-    order = order != 0 ? order : (int)left->origin - (int)right->origin;
-    order = order != 0 ? order : g_strcmp0(api_of(left), api_of(right));
-    if (one->client != NULL && other->client != NULL) {
-        order = order != 0 ? order : g_strcmp0(one->client->id, other->client->id);
-        order = order != 0 ? order : g_strcmp0(one->client->address, other->client->address);
+    if (order == 0) {
+        order = (one->partition > other->partition) - (one->partition < other->partition);
     }
-    return order != 0
-               ? order
-               : g_strcmp0(one->group != NULL ? one->group->id : NULL, other->group != NULL ? other->group->id : NULL);
+    if (order == 0) {
+        order = (int)left->origin - (int)right->origin;
+    }
+    if (order == 0) {
+        order = g_strcmp0(api_of(left), api_of(right));
+    }
+    if (order == 0 && one->client != NULL && other->client != NULL) {
+        order = compare_clients(one->client, other->client);
+    }
+    if (order == 0) {
+        order = g_strcmp0(group_of(left), group_of(right));
+    }
+    return order;
 }
 
 static bool is_selected(struct kafka_table_run *run, const struct kafka_partition_row *row)
@@ -143,22 +165,39 @@ static bool is_selected(struct kafka_table_run *run, const struct kafka_partitio
     const struct kafka_group *candidate = NULL;
 
     KAFKA_FOR_EACH (const struct kafka_group, group, row->groups) {
-        candidate = candidate == NULL || kafka_run_selects_group(run, group->id) ? group : candidate;
+        if (candidate == NULL || kafka_run_selects_group(run, group->id)) {
+            candidate = group;
+        }
     }
     return !row->is_covered && (is_consumer || run->group == NULL) &&
            kafka_metering_selects(run, row->key.topic, candidate);
 }
 
-/* Consumers of different groups may share a host and a client ID, and each of them receives every record. */
+/* Returns whether a row may cover consumers of different groups that share a host and a client ID. */
+static bool may_be_several_consumers(const struct kafka_partition_row *row)
+{
+    if (kafka_list_count(row->groups) > 1) {
+        return true;
+    }
+    if (row->origin != KAFKA_SET_FETCH) {
+        return false;
+    }
+    wmem_array_t *client_groups = row->key.client->groups;
+    bool is_group_unknown = row->groups == NULL && client_groups != NULL;
+    bool has_reconnected = row->reading.connections[1] != NULL;
+    if (row->reading.is_concurrent || is_group_unknown) {
+        return true;
+    }
+    return has_reconnected && kafka_list_count(client_groups) != 1;
+}
+
+/* Returns the number of records fetched again, or -1 if they may have gone to different consumers. */
 static int64_t find_refetched(const struct kafka_partition_row *row)
 {
-    wmem_array_t *all = row->origin == KAFKA_SET_FETCH ? row->key.client->groups : NULL;
-    bool has_reconnected = row->origin == KAFKA_SET_FETCH && row->reading.connections[1] != NULL;
-    bool is_ambiguous = (row->origin == KAFKA_SET_FETCH && row->reading.is_concurrent) ||
-                        (row->groups != NULL ? kafka_list_count(row->groups) > 1 : all != NULL) ||
-                        (kafka_list_count(all) != 1 && has_reconnected);
-
-    return is_ambiguous && row->reading.refetched != 0 ? -1 : row->reading.refetched;
+    if (row->reading.refetched != 0 && may_be_several_consumers(row)) {
+        return -1;
+    }
+    return row->reading.refetched;
 }
 
 static struct kafka_cell count_if(bool applies, int64_t count)
@@ -174,6 +213,8 @@ static void add_row(struct kafka_table_run *run, const struct kafka_partition_ro
     bool is_produce = row->origin == KAFKA_SET_PRODUCE;
     bool is_fetch = row->origin == KAFKA_SET_FETCH;
     bool is_share = row->origin == KAFKA_SET_SHARE_FETCH;
+    bool knows_records = totals->records[KAFKA_STATUS_UNKNOWN] == 0 && !totals->is_incomplete;
+    bool knows_skipped = is_fetch && (reading->skipped > 0 || !reading->may_have_skipped);
     struct kafka_elements groups = {0};
     struct kafka_elements codecs = kafka_list_codecs(totals);
     struct kafka_elements errors = kafka_list_errors(totals);
@@ -188,8 +229,7 @@ static void add_row(struct kafka_table_run *run, const struct kafka_partition_ro
         [COLUMN_ADDRESS] = kafka_cell_string(client != NULL ? kafka_client_address(client) : NULL),
         [COLUMN_CLIENT_ID] = kafka_cell_string(client != NULL ? client->id : NULL),
         [COLUMN_GROUP] = kafka_cell_if(row->groups != NULL, kafka_cell_strings(&groups)),
-        [COLUMN_RECORDS] = count_if(totals->records[KAFKA_STATUS_UNKNOWN] == 0 && !totals->is_incomplete,
-                                    kafka_totals_records(totals)),
+        [COLUMN_RECORDS] = count_if(knows_records, kafka_totals_records(totals)),
         [COLUMN_LAG] = kafka_cell_nonnegative(row->lags.latest),
         [COLUMN_END_LAG] = kafka_cell_nonnegative(row->lags.end),
         [COLUMN_FETCH_LAG] = kafka_cell_nonnegative(reading->fetch_lag),
@@ -202,7 +242,7 @@ static void add_row(struct kafka_table_run *run, const struct kafka_partition_ro
         [COLUMN_UNACKNOWLEDGED] = count_if(is_produce, totals->records[KAFKA_STATUS_UNACKNOWLEDGED]),
         [COLUMN_ASSUMED] = count_if(is_fetch, totals->inferred),
         [COLUMN_REFETCHED] = count_if(is_fetch || is_share, find_refetched(row)),
-        [COLUMN_SKIPPED] = count_if(is_fetch && (reading->skipped > 0 || !reading->may_have_skipped), reading->skipped),
+        [COLUMN_SKIPPED] = count_if(knows_skipped, reading->skipped),
         [COLUMN_BATCHES] = kafka_cell_integer(totals->batches),
         [COLUMN_PER_BATCH] = count_if(totals->batches > 0, kafka_totals_all_records(totals) / MAX(totals->batches, 1)),
         [COLUMN_UNCOMPRESSED_BYTES] = kafka_cell_nonnegative(totals->uncompressed_bytes),

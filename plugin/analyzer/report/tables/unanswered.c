@@ -156,8 +156,12 @@ static bool is_long_poll(const struct request *request, const char *reason, int6
         exchange->partial_response == NULL &&
         kafka_find_unanswered_reason(exchange, request->connection, &closed) == KAFKA_UNANSWERED_CLOSED_BY_CLIENT;
 
-    return (exchange->api_key == KAFKA_API_FETCH || exchange->api_key == KAFKA_API_SHARE_FETCH) &&
-           (reason == NULL || is_abandoned) && age >= 0 && age <= exchange->timeout_ms * KAFKA_MILLISECOND;
+    if (exchange->api_key != KAFKA_API_FETCH && exchange->api_key != KAFKA_API_SHARE_FETCH) {
+        return false;
+    }
+    bool is_pending = reason == NULL;
+    bool is_within_max_wait = age >= 0 && age <= exchange->timeout_ms * KAFKA_MILLISECOND;
+    return (is_pending || is_abandoned) && is_within_max_wait;
 }
 
 static void finish(struct kafka_table_run *run)
