@@ -286,6 +286,22 @@ static bool compress_snappy(struct kafka_compressor *compressor, const struct ka
     return false;
 }
 
+/* Makes one attempt with a codec that has several levels of effort. Returns whether the output has the exact size. */
+static bool compress_with_effort(struct kafka_compressor *compressor, const struct kafka_compression *job,
+                                 enum effort effort)
+{
+    switch (job->codec) {
+    case KAFKA_CODEC_GZIP:
+        return compress_gzip(compressor, job, effort);
+    case KAFKA_CODEC_LZ4:
+        return compress_lz4(compressor, job, effort);
+    case KAFKA_CODEC_ZSTD:
+        return compress_zstd(compressor, job, effort);
+    default:
+        return false;
+    }
+}
+
 bool kafka_compress_exactly(struct kafka_compressor *compressor, const struct kafka_compression *job)
 {
     enum effort last = job->input_size <= MAX_INPUT_FOR_HIGHEST ? HIGHEST : NORMAL;
@@ -294,9 +310,7 @@ bool kafka_compress_exactly(struct kafka_compressor *compressor, const struct ka
         return compress_snappy(compressor, job);
     }
     for (enum effort effort = FAST; effort <= last; effort++) {
-        if ((job->codec == KAFKA_CODEC_GZIP && compress_gzip(compressor, job, effort)) ||
-            (job->codec == KAFKA_CODEC_LZ4 && compress_lz4(compressor, job, effort)) ||
-            (job->codec == KAFKA_CODEC_ZSTD && compress_zstd(compressor, job, effort))) {
+        if (compress_with_effort(compressor, job, effort)) {
             return true;
         }
     }

@@ -153,15 +153,24 @@ static bool is_keyword_list(const uint8_t *data, const struct kafka_span *value)
     return is_keyword(data, &word);
 }
 
-/* Any other value could be a credential under the wrong name, or a URL that contains one. */
+/*
+ * Returns whether a configuration value may be kept: both its name and its form must be known to be harmless. Any other
+ * value could be a credential under the wrong name, or a URL that contains one.
+ */
 static bool is_public_config(struct walk *walk, const struct kafka_leaf *leaf)
 {
     const uint8_t *data = walk->bytes->data;
     size_t captured = walk->bytes->captured;
 
-    return !kafka_is_secret(&walk->config, data, leaf, captured) && leaf->offset + leaf->length <= captured &&
-           kafka_is_plain_config((const char *)data + walk->config.name.offset, walk->config.name.length) &&
-           (kafka_is_harmless_config_value(data, &leaf->value, captured) || is_keyword_list(data, &leaf->value));
+    if (kafka_is_secret(&walk->config, data, leaf, captured)) {
+        return false;
+    }
+    bool is_truncated = leaf->offset + leaf->length > captured;
+    if (is_truncated ||
+        !kafka_is_plain_config((const char *)data + walk->config.name.offset, walk->config.name.length)) {
+        return false;
+    }
+    return kafka_is_harmless_config_value(data, &leaf->value, captured) || is_keyword_list(data, &leaf->value);
 }
 
 /* A reason may quote an exception, and thus a record. The poll-interval finding needs only this phrase. */

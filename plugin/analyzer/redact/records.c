@@ -222,9 +222,14 @@ static bool redact_compressed(struct job job, const struct kafka_record_set_entr
     }
     if (job.is_valid && (is_complete || is_too_large)) {
         redactor->compressed++;
-        redactor->without_serials += job.level > ALL_SERIALS && job.level < LEVELS;
-        redactor->without_header_names += job.level == NO_HEADER_NAMES;
-        redactor->unreadable += job.level == LEVELS;
+        if (job.level == LEVELS) {
+            redactor->unreadable++;
+        } else if (job.level > ALL_SERIALS) {
+            redactor->without_serials++;
+        }
+        if (job.level == NO_HEADER_NAMES) {
+            redactor->without_header_names++;
+        }
     }
     g_free(redacted);
     kafka_buffer_free(&plain);
@@ -275,6 +280,8 @@ static bool redact_legacy_record(const struct job *job, const struct kafka_recor
     const struct kafka_legacy_record *record = &entry->legacy_record;
     unsigned parts = entry->status == KAFKA_ITEM_MALFORMED ? MIN(record->parts, KAFKA_LEGACY_KEY) : record->parts;
     bool is_wrapper = kafka_attributes_codec(record->attributes) != KAFKA_CODEC_NONE;
+    bool is_well_formed = entry->status == KAFKA_ITEM_COMPLETE || entry->status == KAFKA_ITEM_TRUNCATED;
+    bool has_inner_records = is_wrapper && !job->is_inner && record->value.length > 0;
 
     for (unsigned part = 0; part < parts; part++) {
         if (part != KAFKA_LEGACY_CRC && part != KAFKA_LEGACY_KEY && part != KAFKA_LEGACY_VALUE) {
@@ -283,8 +290,7 @@ static bool redact_legacy_record(const struct job *job, const struct kafka_recor
     }
     if (!is_wrapper && entry->status == KAFKA_ITEM_COMPLETE) {
         redact_contents(job, &record->key, &record->value, 0);
-    } else if (is_wrapper && !job->is_inner && record->value.length > 0 &&
-               (entry->status == KAFKA_ITEM_COMPLETE || entry->status == KAFKA_ITEM_TRUNCATED)) {
+    } else if (has_inner_records && is_well_formed) {
         (void)redact_compressed(*job, entry, record->value.offset, record->value.length);
     }
     write_crc(job, entry, entry->offset + KAFKA_BATCH_LEADER_EPOCH, KAFKA_CRC32);

@@ -31,18 +31,31 @@ static bool keep_gs2_header(struct kafka_copy *copy, struct kafka_cursor *token)
     return true;
 }
 
-static void redact_scram(struct kafka_serials *serials, struct kafka_copy *copy, struct kafka_cursor token)
+/* Returns whether a SCRAM attribute (RFC 5802) may be kept, because it reveals nothing about the password. */
+static bool is_public_attribute(const uint8_t *data, const struct kafka_scram_attribute *attribute,
+                                bool is_first_message)
 {
     const size_t max_iteration_digits = 7;
+
+    if (kafka_span_equals(data, &attribute->name, "n") && is_first_message) {
+        return true; /* the user name */
+    }
+    if (kafka_span_equals(data, &attribute->name, "i") && attribute->value.length <= max_iteration_digits) {
+        return true; /* the iteration count */
+    }
+    /* These constants mean that there is no channel binding, and that the client uses a delegation token. */
+    return kafka_span_equals(data, &attribute->text, "c=biws") ||
+           kafka_span_equals(data, &attribute->text, "tokenauth=true");
+}
+
+static void redact_scram(struct kafka_serials *serials, struct kafka_copy *copy, struct kafka_cursor token)
+{
     bool is_first = keep_gs2_header(copy, &token);
     struct kafka_scram_attribute attribute;
 
     while (token.offset < token.limit && kafka_scram_attribute_read(&token, &attribute) == KAFKA_OK) {
         const struct kafka_span *name = &attribute.name;
-        if ((is_first && kafka_span_equals(copy->data, name, "n")) ||
-            kafka_span_equals(copy->data, &attribute.text, "c=biws") ||
-            kafka_span_equals(copy->data, &attribute.text, "tokenauth=true") ||
-            (kafka_span_equals(copy->data, name, "i") && attribute.value.length <= max_iteration_digits)) {
+        if (is_public_attribute(copy->data, &attribute, is_first)) {
             kafka_keep_text(copy, &attribute.text);
         } else {
             kafka_keep(copy, name->length == 1 ? name->offset : end_of(name), attribute.value.offset);
