@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Bounds-checked readers for Kafka's primitive types in untrusted input.
+ * Bounds-checked functions that read Kafka's primitive types in untrusted input.
  *
  * A cursor has two bounds: `limit` is the end of the message, and `captured` is the end of the bytes in memory. Reading
  * past the limit means that the message is malformed. Reading within the limit but past the captured bytes means that
@@ -104,7 +104,7 @@ static inline void kafka_store(uint8_t *out, uint64_t value, size_t size)
     }
 }
 
-/* Fixed-size big-endian readers. They store the value and advance the cursor only on KAFKA_OK. */
+/* These read fixed-size big-endian integers. They store the value and advance the cursor only on KAFKA_OK. */
 static inline enum kafka_status kafka_read_int8(struct kafka_cursor *cursor, int8_t *value)
 {
     enum kafka_status status = kafka_need(cursor, 1);
@@ -152,7 +152,7 @@ static inline enum kafka_status kafka_read_int64(struct kafka_cursor *cursor, in
 /* Reads an unsigned varint (KIP-482). Returns KAFKA_BAD_VARINT if it exceeds 5 bytes or UINT32_MAX. */
 enum kafka_status kafka_read_uvarint(struct kafka_cursor *cursor, uint32_t *value);
 
-/* Readers for the zigzag-encoded fields of a record (KIP-98). They return KAFKA_BAD_VARINT on overflow. */
+/* These read the zigzag-encoded fields of a record (KIP-98). They return KAFKA_BAD_VARINT on overflow. */
 enum kafka_status kafka_read_varint(struct kafka_cursor *cursor, int32_t *value);
 enum kafka_status kafka_read_varlong(struct kafka_cursor *cursor, int64_t *value);
 
@@ -163,7 +163,7 @@ static inline bool kafka_is_valid_length(int64_t length, bool nullable)
 }
 
 /*
- * Readers for the length prefix of a string, bytes, records or array field: an int16, an int32 or, in compact form, a
+ * These read the length prefix of a string, bytes, records or array field: an int16, an int32 or, in compact form, a
  * uvarint holding the length plus one. Null is stored as -1. They return KAFKA_BAD_LENGTH if kafka_is_valid_length()
  * fails, but do not compare the length with the remaining bytes.
  */

@@ -132,7 +132,9 @@ static bool is_clearly_not_throttled(const struct kafka_message *message, int16_
             return offset >= bytes->offset && offset + size <= bytes->captured && offset + size <= bytes->limit &&
                    memcmp(bytes->data + offset, zeros, size) == 0;
         }
-        is_first = is_first && !has_field(field, version);
+        if (has_field(field, version)) {
+            is_first = false;
+        }
     }
     return true;
 }

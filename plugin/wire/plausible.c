@@ -142,7 +142,9 @@ static void on_tag_begin(void *context, const struct kafka_tag *tag)
 
     if (tag->field == NULL) {
         walk->has_unknown_tags = true;
-        walk->failed = walk->failed || tag->tag > UNKNOWN_TAG_MAX;
+        if (tag->tag > UNKNOWN_TAG_MAX) {
+            walk->failed = true;
+        }
     }
 }
 

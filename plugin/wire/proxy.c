@@ -33,7 +33,14 @@ static size_t line_length(const uint8_t *data, size_t length)
 /* The high nibble is the address family, and the low nibble is the transport (1 for TCP). */
 static size_t address_length_of(uint8_t family)
 {
-    return family == 0x11 ? 4 : family == 0x21 ? 16 : 0;
+    switch (family) {
+    case 0x11: /* IPv4 */
+        return 4;
+    case 0x21: /* IPv6 */
+        return 16;
+    default:
+        return 0;
+    }
 }
 
 size_t kafka_proxy_header_read(const uint8_t *data, size_t length, struct kafka_proxy_header *header)

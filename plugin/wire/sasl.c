@@ -154,6 +154,21 @@ enum kafka_status kafka_sasl_plain_read(const struct kafka_cursor *message, stru
     return has_more || plain->user.length == 0 || plain->password.length == 0 ? KAFKA_SHORT : KAFKA_OK;
 }
 
+/*
+ * Returns whether the channel binding flag of a GS2 header is valid: "n", "y", or "p=" and a binding type. `length`
+ * counts the bytes before the comma or, unless `is_complete`, those that are available.
+ */
+static bool is_valid_binding_flag(const uint8_t *flag, size_t length, bool is_complete)
+{
+    if (flag[0] == 'n' || flag[0] == 'y') {
+        return length == 1;
+    }
+    if (flag[0] != 'p' || (length > 1 && flag[1] != '=')) {
+        return false;
+    }
+    return !is_complete || length >= 3;
+}
+
 enum kafka_status kafka_gs2_header_read(struct kafka_cursor *cursor, struct kafka_gs2_header *header)
 {
     size_t end = captured_end(cursor);
@@ -163,18 +178,11 @@ enum kafka_status kafka_gs2_header_read(struct kafka_cursor *cursor, struct kafk
     if (start == end) {
         return missing;
     }
-    uint8_t flag = cursor->data[start];
-    if (flag != 'n' && flag != 'y' && flag != 'p') {
-        return KAFKA_SHORT;
-    }
     size_t first = find_byte(cursor->data, start, end, ',');
-    size_t second = first < end ? find_byte(cursor->data, first + 1, end, ',') : end;
-    /* "p=" is followed by a channel binding type; "n" and "y" have no value. */
-    size_t flag_length = first - start;
-    if (flag == 'p' ? (flag_length > 1 && cursor->data[start + 1] != '=') || (first < end && flag_length < 3)
-                    : flag_length > 1) {
+    if (!is_valid_binding_flag(cursor->data + start, first - start, first < end)) {
         return KAFKA_SHORT;
     }
+    size_t second = first < end ? find_byte(cursor->data, first + 1, end, ',') : end;
     if (second == end) {
         return missing;
     }
@@ -480,7 +488,9 @@ static bool is_scram(const struct kafka_cursor *message)
         if (!is_printable(message, &attribute.text)) {
             return false;
         }
-        has_nonce = has_nonce || (attribute.name.length == 1 && pos.data[attribute.name.offset] == 'r');
+        if (attribute.name.length == 1 && pos.data[attribute.name.offset] == 'r') {
+            has_nonce = true;
+        }
     }
     return status == KAFKA_TRUNCATED ? has_valid_start : status == KAFKA_OK && has_nonce;
 }

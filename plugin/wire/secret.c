@@ -50,13 +50,21 @@ bool kafka_is_secret(struct kafka_config *config, const uint8_t *data, const str
            !kafka_is_harmless_config_value(data, &leaf->value, captured);
 }
 
+/* Returns whether a field holds data in another format, which may contain secrets of its own. */
+static bool may_embed_secret(const struct kafka_field *field)
+{
+    return field->meaning == KAFKA_MEANING_SASL_BYTES || field->meaning == KAFKA_MEANING_ENVELOPE_REQUEST ||
+           field->meaning == KAFKA_MEANING_ENVELOPE_RESPONSE || field->type == KAFKA_TYPE_RECORDS;
+}
+
 bool kafka_has_secrets(const struct kafka_struct *structure)
 {
     for (size_t i = 0; i < structure->count; i++) {
         const struct kafka_field *field = &structure->fields[i];
-        if (kafka_may_be_secret(field) || field->meaning == KAFKA_MEANING_SASL_BYTES ||
-            field->meaning == KAFKA_MEANING_ENVELOPE_REQUEST || field->meaning == KAFKA_MEANING_ENVELOPE_RESPONSE ||
-            field->type == KAFKA_TYPE_RECORDS || (field->members != NULL && kafka_has_secrets(field->members))) {
+        if (kafka_may_be_secret(field) || may_embed_secret(field)) {
+            return true;
+        }
+        if (field->members != NULL && kafka_has_secrets(field->members)) {
             return true;
         }
     }

@@ -16,7 +16,9 @@ static struct kafka_cursor read_vector(struct kafka_cursor *from, size_t skip, s
 {
     struct kafka_span span = {.offset = from->offset + skip + width};
 
-    *status = *status == KAFKA_OK ? kafka_need(from, skip + width) : *status;
+    if (*status == KAFKA_OK) {
+        *status = kafka_need(from, skip + width);
+    }
     if (*status == KAFKA_OK) {
         const uint8_t *prefix = from->data + from->offset + skip;
         size_t length = width == 1 ? prefix[0] : kafka_load16(prefix);

@@ -11,7 +11,13 @@
 #define KAFKA_TLS_NAME_SIZE   256
 
 /* Content types, the first byte of a record. */
-enum { KAFKA_TLS_CHANGE_CIPHER = 20, KAFKA_TLS_ALERT = 21, KAFKA_TLS_HANDSHAKE = 22, KAFKA_TLS_DATA = 23 };
+enum {
+    KAFKA_TLS_CHANGE_CIPHER = 20,
+    KAFKA_TLS_ALERT = 21,
+    KAFKA_TLS_HANDSHAKE = 22,
+    KAFKA_TLS_DATA = 23,
+    KAFKA_TLS_HEARTBEAT = 24,
+};
 
 /* Types of handshake messages. */
 enum { KAFKA_TLS_CLIENT_HELLO = 1, KAFKA_TLS_SERVER_HELLO = 2 };
@@ -25,9 +31,17 @@ static inline uint16_t kafka_tls_record_length(const uint8_t *header)
 /* Returns whether the available part of a header is valid. */
 static inline bool kafka_may_begin_tls_record(const uint8_t *bytes, size_t length)
 {
-    return length > 0 && bytes[0] >= 20 && bytes[0] <= 24 && (length < 2 || bytes[1] == 3) &&
-           (length < 3 || bytes[2] <= 4) &&
-           (length < KAFKA_TLS_HEADER_SIZE || kafka_tls_record_length(bytes) <= KAFKA_TLS_MAX_LENGTH);
+    if (length == 0 || bytes[0] < KAFKA_TLS_CHANGE_CIPHER || bytes[0] > KAFKA_TLS_HEARTBEAT) {
+        return false;
+    }
+    /* The version ranges from 3.0 (SSL 3) to 3.4 (TLS 1.3). */
+    if (length >= 2 && bytes[1] != 3) {
+        return false;
+    }
+    if (length >= 3 && bytes[2] > 4) {
+        return false;
+    }
+    return length < KAFKA_TLS_HEADER_SIZE || kafka_tls_record_length(bytes) <= KAFKA_TLS_MAX_LENGTH;
 }
 
 /* Returns whether the bytes start with a complete, valid header. */

@@ -54,8 +54,12 @@ static bool struct_has_mappings(const struct kafka_struct *layout, int16_t versi
                 return true;
             }
         } else if (!field->is_array) {
-            has_id = has_id || field->meaning == KAFKA_MEANING_TOPIC_ID;
-            has_name = has_name || field->meaning == KAFKA_MEANING_TOPIC_NAME;
+            if (field->meaning == KAFKA_MEANING_TOPIC_ID) {
+                has_id = true;
+            }
+            if (field->meaning == KAFKA_MEANING_TOPIC_NAME) {
+                has_name = true;
+            }
         }
     }
     return has_id && has_name;
@@ -179,7 +183,10 @@ static int base64_value(char c)
     if (c >= '0' && c <= '9') {
         return c - '0' + 52;
     }
-    return c == '-' ? 62 : c == '_' ? 63 : -1;
+    if (c == '-') {
+        return 62;
+    }
+    return c == '_' ? 63 : -1;
 }
 
 static int hex_value(char c)

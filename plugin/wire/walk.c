@@ -186,11 +186,14 @@ static inline enum length_encoding length_encoding_of(const struct walk *walk, c
 {
     unsigned deviations = walk->deviation.flags != 0 ? deviations_of(walk, field, is_array) : 0;
     bool is_string = !is_array && field->type == KAFKA_TYPE_STRING;
+    /* Each of these two deviations inverts the regular choice. */
+    bool is_compact = walk->flexible != ((deviations & KAFKA_DEVIATION_COMPACT) != 0);
+    bool is_16_bit = is_string != ((deviations & KAFKA_DEVIATION_WIDTH) != 0);
 
-    if (walk->flexible != ((deviations & KAFKA_DEVIATION_COMPACT) != 0)) {
+    if (is_compact) {
         return (deviations & KAFKA_DEVIATION_PLUS_ONE) != 0 ? LENGTH_UVARINT : LENGTH_COMPACT;
     }
-    return is_string != ((deviations & KAFKA_DEVIATION_WIDTH) != 0) ? LENGTH_INT16 : LENGTH_INT32;
+    return is_16_bit ? LENGTH_INT16 : LENGTH_INT32;
 }
 
 /* Reads a length or count without validating it. Null is -1. On failure, `*length` is unspecified. */

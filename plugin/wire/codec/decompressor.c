@@ -27,6 +27,18 @@ bool kafka_decompressor_fits(struct kafka_decompressor *decompressor, uint64_t m
     return true;
 }
 
+/* Returns the output buffer's next capacity, before limits: an estimate from the input size, and then twice as much. */
+static size_t next_capacity(const struct kafka_decompressor *decompressor)
+{
+    size_t current = decompressor->output->capacity;
+    size_t initial = INITIAL_CAPACITY;
+
+    if (decompressor->size >= INITIAL_CAPACITY / INITIAL_RATIO) {
+        initial = INITIAL_RATIO * decompressor->size;
+    }
+    return current < initial / 2 ? initial : 2 * current;
+}
+
 size_t kafka_decompressor_reserve(struct kafka_decompressor *decompressor, size_t needed)
 {
     struct kafka_buffer *output = decompressor->output;
@@ -40,9 +52,7 @@ size_t kafka_decompressor_reserve(struct kafka_decompressor *decompressor, size_
     }
     if (output->capacity - output->size < needed) {
         size_t max_capacity = output->size + max_available;
-        size_t initial = decompressor->size < INITIAL_CAPACITY / INITIAL_RATIO ? INITIAL_CAPACITY
-                                                                               : INITIAL_RATIO * decompressor->size;
-        size_t capacity = output->capacity < initial / 2 ? initial : 2 * output->capacity;
+        size_t capacity = next_capacity(decompressor);
         if (capacity > max_capacity) {
             capacity = max_capacity;
         }

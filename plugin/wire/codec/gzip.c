@@ -64,9 +64,9 @@ static bool inflate_all(struct kafka_decompressor *decompressor, struct inflate_
         output->size += produced;
         decompressor->offset += consumed;
         if (status < 0) {
-            return kafka_decompressor_fail(
-                decompressor, status == ISAL_INCORRECT_CHECKSUM ? KAFKA_DECOMPRESS_CHECKSUM : KAFKA_DECOMPRESS_CORRUPT,
-                decompressor->offset, error_detail(status));
+            enum kafka_decompress_error error =
+                status == ISAL_INCORRECT_CHECKSUM ? KAFKA_DECOMPRESS_CHECKSUM : KAFKA_DECOMPRESS_CORRUPT;
+            return kafka_decompressor_fail(decompressor, error, decompressor->offset, error_detail(status));
         }
         if (state->block_state == ISAL_BLOCK_FINISH) {
             decompressor->result->parts++;

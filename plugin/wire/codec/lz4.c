@@ -126,8 +126,13 @@ static bool decompress_header(struct kafka_decompressor *decompressor, LZ4F_dctx
         return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_TRUNCATED, decompressor->offset, NULL);
     }
     uint8_t flags = frame[FLAGS_OFFSET];
-    size_t size = MIN_HEADER_SIZE + ((flags & FLAG_CONTENT_SIZE) != 0 ? CONTENT_SIZE_SIZE : 0) +
-                  ((flags & FLAG_DICTIONARY_ID) != 0 ? DICTIONARY_ID_SIZE : 0);
+    size_t size = MIN_HEADER_SIZE;
+    if ((flags & FLAG_CONTENT_SIZE) != 0) {
+        size += CONTENT_SIZE_SIZE;
+    }
+    if ((flags & FLAG_DICTIONARY_ID) != 0) {
+        size += DICTIONARY_ID_SIZE;
+    }
     if (left < size) {
         return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_TRUNCATED, decompressor->offset, NULL);
     }
@@ -167,7 +172,9 @@ static bool decompress_frame(struct kafka_decompressor *decompressor, LZ4F_dctx 
          */
         size_t left = decompressor->size - decompressor->offset;
         size_t size = next > BLOCK_HEADER_SIZE ? next - BLOCK_HEADER_SIZE : next;
-        size = size < left ? size : left;
+        if (size > left) {
+            size = left;
+        }
         if (size == 0) {
             return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_TRUNCATED, decompressor->offset, NULL);
         }

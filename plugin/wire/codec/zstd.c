@@ -96,7 +96,9 @@ static bool decompress_frame(struct kafka_decompressor *decompressor, ZSTD_DStre
          */
         size_t left = decompressor->size - decompressor->offset;
         size_t size = next > BLOCK_HEADER_SIZE ? next - BLOCK_HEADER_SIZE : next;
-        size = size < left ? size : left;
+        if (size > left) {
+            size = left;
+        }
         if (size == 0) {
             return kafka_decompressor_fail(decompressor, KAFKA_DECOMPRESS_TRUNCATED, decompressor->offset, NULL);
         }

@@ -140,8 +140,11 @@ static size_t unscale_text(const json_t *value, uint8_t *buffer)
     int state = 0;
     unsigned saved = 0;
 
-    if (length == 0 || length % 4 != 0 || length / 4 * 3 > KAFKA_CONNECT_DECIMAL_SIZE ||
-        (length >= MIN_QUOTED_NUMBER && strspn(text, G_CSET_DIGITS "eE+") == length)) {
+    if (length == 0 || length % 4 != 0 || length / 4 * 3 > KAFKA_CONNECT_DECIMAL_SIZE) {
+        return 0;
+    }
+    bool is_quoted_number = length >= MIN_QUOTED_NUMBER && strspn(text, G_CSET_DIGITS "eE+") == length;
+    if (is_quoted_number) {
         return 0;
     }
     /* GLib would skip invalid characters. */

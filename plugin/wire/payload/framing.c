@@ -96,18 +96,18 @@ static struct kafka_framing read_header(const struct kafka_record_header *header
 {
     const uint8_t *bytes = data + header->value.offset;
     size_t size = header->value.length;
-    bool is_global_id = is_named(header, data, is_key ? "apicurio.key.globalId" : "apicurio.value.globalId");
+    const char *confluent_name = is_key ? "__key_schema_id" : "__value_schema_id";
+    const char *global_id_name = is_key ? "apicurio.key.globalId" : "apicurio.value.globalId";
+    const char *content_id_name = is_key ? "apicurio.key.contentId" : "apicurio.value.contentId";
+    bool is_global_id = is_named(header, data, global_id_name);
     struct kafka_framing framing = KAFKA_NO_FRAMING;
 
-    if (size > 0 && bytes[0] <= MAGIC_GUID &&
-        is_named(header, data, is_key ? "__key_schema_id" : "__value_schema_id")) {
-        framing = read_id(KAFKA_FRAMING_CONFLUENT_HEADER, bytes, size, 1,
-                          bytes[0] == MAGIC_GUID ? GUID_SIZE : sizeof(int32_t));
+    if (size > 0 && bytes[0] <= MAGIC_GUID && is_named(header, data, confluent_name)) {
+        size_t id_size = bytes[0] == MAGIC_GUID ? GUID_SIZE : sizeof(int32_t);
+        framing = read_id(KAFKA_FRAMING_CONFLUENT_HEADER, bytes, size, 1, id_size);
         framing.indexes = bytes + framing.prefix_size;
         framing.indexes_size = size - framing.prefix_size;
-    } else if (size == sizeof(int64_t) &&
-               (is_global_id ||
-                is_named(header, data, is_key ? "apicurio.key.contentId" : "apicurio.value.contentId"))) {
+    } else if (size == sizeof(int64_t) && (is_global_id || is_named(header, data, content_id_name))) {
         framing = read_id(KAFKA_FRAMING_APICURIO_HEADER, bytes, size, 0, size);
         framing.is_global_id = is_global_id;
     }

@@ -21,8 +21,12 @@ bool kafka_json_is_likely(const uint8_t *bytes, size_t size)
     while (size > start && g_ascii_isspace(bytes[size - 1])) {
         size--;
     }
-    return start < size &&
-           ((bytes[start] == '{' && bytes[size - 1] == '}') || (bytes[start] == '[' && bytes[size - 1] == ']'));
+    if (start == size) {
+        return false;
+    }
+    bool is_object = bytes[start] == '{' && bytes[size - 1] == '}';
+    bool is_array = bytes[start] == '[' && bytes[size - 1] == ']';
+    return is_object || is_array;
 }
 
 /* Reduces a number to the digits of its mantissa, without leading and trailing zeros. Returns their count. */
@@ -78,7 +82,9 @@ static void quote_if_inexact(void *context, const char *number, size_t length)
     struct quoting *quoting = context;
 
     if (!is_exact(number, length)) {
-        quoting->text = quoting->text != NULL ? quoting->text : g_string_new(NULL);
+        if (quoting->text == NULL) {
+            quoting->text = g_string_new(NULL);
+        }
         g_string_append_c(g_string_append_len(quoting->text, quoting->copied, number - quoting->copied), '"');
         g_string_append_c(g_string_append_len(quoting->text, number, (gssize)length), '"');
         quoting->copied = number + length;

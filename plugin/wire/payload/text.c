@@ -68,7 +68,8 @@ static void append_long_real(GString *out, double real, bool is_single)
 {
     char text[G_ASCII_DTOSTR_BUF_SIZE];
     bool is_subnormal = real < (is_single ? FLT_MIN : DBL_MIN);
-    int digits = is_subnormal ? 1 : is_single ? FLT_DIG : DBL_DIG;
+    int exact_digits = is_single ? FLT_DIG : DBL_DIG;
+    int digits = is_subnormal ? 1 : exact_digits;
 
     do {
         const char format[] = {'%', '.', (char)('0' + digits / 10), (char)('0' + digits % 10), 'g', '\0'};
@@ -153,6 +154,18 @@ static void append_uuid(GString *out, const uint8_t *bytes)
     }
 }
 
+/* Returns the sign that ISO 8601 requires for a year outside 0 to 9999, or 0 for none. */
+static char year_sign(int64_t year)
+{
+    if (year < 0) {
+        return '-';
+    }
+    if (year > 9999) {
+        return '+';
+    }
+    return 0;
+}
+
 /* GDate has a limited range, but the Gregorian calendar repeats every 400 years. */
 static void append_date(GString *out, int64_t days)
 {
@@ -163,7 +176,7 @@ static void append_date(GString *out, int64_t days)
     g_date_clear(&date, 1);
     g_date_set_julian(&date, (uint32_t)(GDATE_OF_EPOCH + days));
     int64_t year = g_date_get_year(&date) + 400 * cycles;
-    append_digits(out, year < 0 ? '-' : year > 9999 ? '+' : 0, magnitude(year), 4);
+    append_digits(out, year_sign(year), magnitude(year), 4);
     append_digits(out, '-', g_date_get_month(&date), 2);
     append_digits(out, '-', g_date_get_day(&date), 2);
 }

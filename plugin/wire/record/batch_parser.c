@@ -67,7 +67,7 @@ size_t kafka_parser_output_limit(const struct kafka_options *options, const stru
     size_t max = options->max_decompressed_packet;
     size_t remaining = max > budget->decompressed ? max - budget->decompressed : 0;
 
-    return remaining < options->max_decompressed_batch ? remaining : options->max_decompressed_batch;
+    return MIN(remaining, options->max_decompressed_batch);
 }
 
 bool kafka_parser_decompress(const struct kafka_options *options, struct kafka_read_budget *budget,
@@ -91,9 +91,10 @@ const struct kafka_record_topic *kafka_parser_masking_topic(const struct kafka_o
     if (options->show_passwords) {
         return NULL;
     }
-    return topic != NULL && kafka_internal_may_be_secret(topic, data, key, value)
-               ? topic
-               : kafka_internal_detect_sensitive(data, key, value);
+    if (topic != NULL && kafka_internal_may_be_secret(topic, data, key, value)) {
+        return topic;
+    }
+    return kafka_internal_detect_sensitive(data, key, value);
 }
 
 bool kafka_parser_verify_crc(const struct kafka_batch_parser *parser, const struct kafka_record_set_entry *entry,
@@ -123,7 +124,10 @@ static enum kafka_read_result check_header(const struct kafka_record_set_entry *
         return KAFKA_READ_TRUNCATED;
     }
     if (entry->status != KAFKA_ITEM_COMPLETE || entry->kind == KAFKA_ENTRY_OTHER ||
-        kafka_entry_has_wrong_length(entry) || (entry->kind == KAFKA_ENTRY_BATCH && entry->batch.record_count < 0)) {
+        kafka_entry_has_wrong_length(entry)) {
+        return KAFKA_READ_CORRUPT;
+    }
+    if (entry->kind == KAFKA_ENTRY_BATCH && entry->batch.record_count < 0) {
         return KAFKA_READ_CORRUPT;
     }
     return KAFKA_READ_OK;
@@ -165,15 +169,24 @@ static bool is_valid_inner_record(const struct kafka_options *options, const str
 {
     bool is_valid;
 
-    return entry->kind == KAFKA_ENTRY_LEGACY_RECORD &&
-           kafka_attributes_codec(entry->legacy_record.attributes) == KAFKA_CODEC_NONE &&
-           check_header(entry) == KAFKA_READ_OK &&
-           (!options->verify_checksums || !kafka_entry_verify_crc(entry, data, &is_valid) || is_valid);
+    if (entry->kind != KAFKA_ENTRY_LEGACY_RECORD || check_header(entry) != KAFKA_READ_OK) {
+        return false;
+    }
+    bool is_nested_wrapper = kafka_attributes_codec(entry->legacy_record.attributes) != KAFKA_CODEC_NONE;
+    if (is_nested_wrapper) {
+        return false;
+    }
+    if (options->verify_checksums && kafka_entry_verify_crc(entry, data, &is_valid)) {
+        return is_valid;
+    }
+    return true;
 }
 
 static void fail(struct iteration *it, enum kafka_read_result result)
 {
-    it->result = it->result == KAFKA_READ_OK ? result : it->result;
+    if (it->result == KAFKA_READ_OK) {
+        it->result = result;
+    }
 }
 
 static void fail_as_corrupt(struct iteration *it, const char *reason)

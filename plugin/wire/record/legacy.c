@@ -61,12 +61,15 @@ static bool read_bytes(struct kafka_legacy_record *record, struct kafka_cursor *
     int32_t length;
     enum kafka_status status = kafka_read_int32(cursor, &length);
 
-    if (status == KAFKA_SHORT ||
-        (status == KAFKA_OK && (length < -1 || (length > 0 && (size_t)length > kafka_remaining(cursor))))) {
+    if (status == KAFKA_SHORT) {
         return fail(record, error, start);
     }
     if (status != KAFKA_OK) {
         return false;
+    }
+    bool exceeds_record = length > 0 && (size_t)length > kafka_remaining(cursor);
+    if (length < -1 || exceeds_record) {
+        return fail(record, error, start);
     }
     end_part(record, cursor);
     *span = (struct kafka_span){cursor->offset, length < 0 ? 0 : (size_t)length, length < 0};
@@ -180,18 +183,26 @@ void kafka_wrapper_read(struct kafka_wrapper *wrapper, const struct kafka_legacy
     while (kafka_remaining(&cursor) > 0 && kafka_legacy_record_read(&cursor, &record) == KAFKA_ITEM_COMPLETE) {
         last_offset = record.offset;
         wrapper->count++;
-        wrapper->problems |= record.magic != outer->magic ? KAFKA_WRAPPER_MAGIC_MISMATCH : 0U;
-        wrapper->problems |= (record.attributes & KAFKA_ATTRIBUTE_CODEC) != 0 ? KAFKA_WRAPPER_NESTED : 0U;
+        if (record.magic != outer->magic) {
+            wrapper->problems |= KAFKA_WRAPPER_MAGIC_MISMATCH;
+        }
+        if ((record.attributes & KAFKA_ATTRIBUTE_CODEC) != 0) {
+            wrapper->problems |= KAFKA_WRAPPER_NESTED;
+        }
         cursor.offset += record.total_size;
     }
     if (wrapper->count == 0) {
-        wrapper->problems |= is_complete && !outer->value.is_null ? KAFKA_WRAPPER_EMPTY : 0U;
+        if (is_complete && !outer->value.is_null) {
+            wrapper->problems |= KAFKA_WRAPPER_EMPTY;
+        }
         return;
     }
     /* Some producers, such as librdkafka, leave the wrapper's offset at 0. The inner offsets then apply unchanged. */
     if (outer->magic > 0 && outer->offset != 0 && is_complete) {
         wrapper->base_offset = kafka_subtract64(outer->offset, last_offset);
-        wrapper->problems |= outer->offset < last_offset ? KAFKA_WRAPPER_OFFSET_TOO_LOW : 0U;
+        if (outer->offset < last_offset) {
+            wrapper->problems |= KAFKA_WRAPPER_OFFSET_TOO_LOW;
+        }
     }
 }
 

@@ -28,7 +28,7 @@ const struct kafka_cached_read *kafka_read_cache_find(const struct kafka_read_ca
 
 void kafka_read_cache_add(struct kafka_read_cache *cache, const struct kafka_cached_read *read)
 {
-    if (cache == NULL || cache->readers < 2 || ENTRY_BYTES + read->output_size > cache->max_bytes - cache->bytes ||
+    if (cache == NULL || cache->parsers < 2 || ENTRY_BYTES + read->output_size > cache->max_bytes - cache->bytes ||
         kafka_read_cache_find(cache, &read->key) != NULL) {
         return;
     }

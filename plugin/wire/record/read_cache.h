@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Checksum results and decompressed data that the readers of one packet share. Entries are found by the address of
+ * Checksum results and decompressed data that the parsers of one packet share. Entries are found by the address of
  * their input, so the cache must be cleared before that memory is reused.
  */
 #ifndef KAFKA_WIRE_RECORD_READ_CACHE_H
@@ -12,7 +12,7 @@
 
 /* Must be zero-initialized. */
 struct kafka_read_cache {
-    unsigned readers; /* expected for this packet; nothing is stored for fewer than two */
+    unsigned parsers; /* expected for this packet; nothing is stored for fewer than two */
     size_t max_bytes; /* limit for `bytes` */
     size_t bytes;     /* memory in use, including bookkeeping */
     GTree *entries;   /* NULL while empty */

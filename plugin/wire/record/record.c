@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/record/record.h"
 
+#include <glib.h>
 #include <string.h>
 
 /* Larger than any real buffer, but small enough that adding a length cannot overflow. */
@@ -194,7 +195,7 @@ static void reset_record(struct kafka_record *record, size_t offset)
 static enum kafka_item_status read_record(struct kafka_cursor *cursor, struct kafka_record *record, bool *has_end)
 {
     reset_record(record, cursor->offset);
-    record->end = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
+    record->end = MIN(cursor->limit, cursor->captured);
     *has_end = false;
 
     size_t start = cursor->offset;
@@ -237,7 +238,9 @@ static void update_stats(struct kafka_record_iterator *iterator, const struct ka
         }
     }
     stats->count++;
-    stats->malformed += record->status == KAFKA_ITEM_MALFORMED ? 1 : 0;
+    if (record->status == KAFKA_ITEM_MALFORMED) {
+        stats->malformed++;
+    }
 }
 
 static void resolve_deltas(struct kafka_record *record, const struct kafka_batch *batch)
@@ -268,7 +271,7 @@ enum kafka_item_status kafka_records_next(struct kafka_record_iterator *iterator
     enum kafka_item_status status = read_record(cursor, record, &has_end);
     if (status != KAFKA_ITEM_COMPLETE && stats->count >= iterator->batch->record_count) {
         stats->trailing_offset = start.offset;
-        stats->trailing_bytes = (start.limit < start.captured ? start.limit : start.captured) - start.offset;
+        stats->trailing_bytes = MIN(start.limit, start.captured) - start.offset;
         iterator->is_done = true;
         return KAFKA_ITEM_END;
     }
@@ -294,7 +297,7 @@ void kafka_record_headers_init(struct kafka_record_headers *headers, const struc
     *headers = (struct kafka_record_headers){.remaining = has_headers ? record->header_count : 0};
     headers->cursor.data = data;
     headers->cursor.offset = has_headers ? record->bounds[KAFKA_RECORD_HEADERS] : end;
-    headers->cursor.limit = end > headers->cursor.offset ? end : headers->cursor.offset;
+    headers->cursor.limit = MAX(end, headers->cursor.offset);
     headers->cursor.captured = headers->cursor.limit;
 }
 

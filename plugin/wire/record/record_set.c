@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "wire/record/record_set.h"
 
+#include <glib.h>
 #include <string.h>
 
 static void fill_from_batch(struct kafka_record_set_entry *entry)
@@ -30,8 +31,8 @@ static void fill_from_unknown(struct kafka_record_set_entry *entry)
         /* The length may be too small for magic 2 but valid for another format. */
         size_t size = (size_t)batch->length + KAFKA_BATCH_LEADER_EPOCH;
         batch->size = size;
-        batch->present = batch->present < size ? batch->present : size;
-        batch->captured = batch->captured < size ? batch->captured : size;
+        batch->present = MIN(batch->present, size);
+        batch->captured = MIN(batch->captured, size);
         batch->error = KAFKA_RECORD_ERROR_NONE;
         batch->status = batch->present < size ? KAFKA_ITEM_PARTIAL : KAFKA_ITEM_TRUNCATED;
     }
@@ -48,9 +49,8 @@ enum kafka_item_status kafka_record_set_next(struct kafka_cursor *cursor, struct
         return KAFKA_ITEM_END;
     }
     entry->offset = cursor->offset;
-    int magic = kafka_need(cursor, KAFKA_BATCH_MAGIC + 1) == KAFKA_OK
-                    ? (int8_t)cursor->data[cursor->offset + KAFKA_BATCH_MAGIC]
-                    : -1;
+    bool has_magic = kafka_need(cursor, KAFKA_BATCH_MAGIC + 1) == KAFKA_OK;
+    int magic = has_magic ? (int8_t)cursor->data[cursor->offset + KAFKA_BATCH_MAGIC] : -1;
     if (magic == 0 || magic == 1) {
         entry->kind = KAFKA_ENTRY_LEGACY_RECORD;
         (void)kafka_legacy_record_read(cursor, &entry->legacy_record);
@@ -76,8 +76,12 @@ bool kafka_is_create_time(uint16_t attributes, int64_t timestamp)
 
 static void extend_range(struct kafka_create_times *times, int64_t first, int64_t last)
 {
-    times->first = times->last < 0 || first < times->first ? first : times->first;
-    times->last = last > times->last ? last : times->last;
+    bool is_empty = times->last < 0;
+
+    if (is_empty || first < times->first) {
+        times->first = first;
+    }
+    times->last = MAX(times->last, last);
 }
 
 void kafka_create_times_add(struct kafka_create_times *times, const struct kafka_record_set_entry *entry)
@@ -134,22 +138,25 @@ bool kafka_record_set_may_have_more(const struct kafka_cursor *cursor)
 /* Deducts `bytes` from the budget. If it is insufficient, zeroes it and returns false. */
 static bool charge(size_t *budget, size_t bytes)
 {
-    bool suffices = bytes <= *budget;
-
-    *budget = suffices ? *budget - bytes : 0;
-    return suffices;
+    if (bytes > *budget) {
+        *budget = 0;
+        return false;
+    }
+    *budget -= bytes;
+    return true;
 }
 
 bool kafka_record_set_find_batch(struct kafka_cursor *cursor, size_t end, size_t *budget)
 {
     struct kafka_cursor copy = *cursor;
-    size_t captured = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
+    size_t captured = MIN(cursor->limit, cursor->captured);
     struct kafka_batch batch;
 
     while (copy.offset < end && copy.offset < captured && captured - copy.offset >= KAFKA_BATCH_RECORDS) {
         size_t last = captured - KAFKA_BATCH_RECORDS;
         const uint8_t *magic = copy.data + copy.offset + KAFKA_BATCH_MAGIC;
-        const uint8_t *found = memchr(magic, 2, (last < end - 1 ? last : end - 1) - copy.offset + 1);
+        size_t candidates = MIN(last, end - 1) - copy.offset + 1;
+        const uint8_t *found = memchr(magic, 2, candidates);
         size_t skipped = found != NULL ? (size_t)(found - magic) : last - copy.offset;
         if (!charge(budget, skipped) || found == NULL) {
             return false;

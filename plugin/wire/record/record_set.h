@@ -45,9 +45,10 @@ enum kafka_item_status kafka_record_set_next(struct kafka_cursor *cursor, struct
 /* Returns whether the entry has a known format and was captured at least through its attributes. */
 static inline bool kafka_entry_has_header(const struct kafka_record_set_entry *entry)
 {
-    return entry->kind == KAFKA_ENTRY_BATCH
-               ? kafka_batch_has_header(&entry->batch)
-               : entry->kind == KAFKA_ENTRY_LEGACY_RECORD && entry->legacy_record.parts > KAFKA_LEGACY_ATTRIBUTES;
+    if (entry->kind == KAFKA_ENTRY_BATCH) {
+        return kafka_batch_has_header(&entry->batch);
+    }
+    return entry->kind == KAFKA_ENTRY_LEGACY_RECORD && entry->legacy_record.parts > KAFKA_LEGACY_ATTRIBUTES;
 }
 
 /* Returns the attributes (enum kafka_attributes) of an entry with a header. */

@@ -33,7 +33,9 @@ bool kafka_error_can_have_severity(const struct kafka_error *error, enum kafka_s
 
     for (size_t i = 0; i < kafka_error_exception_count; i++) {
         const struct kafka_error_exception *exception = &kafka_error_exceptions[i];
-        may_have = may_have || (exception->code == error->code && exception->severity == severity);
+        if (exception->code == error->code && exception->severity == severity) {
+            may_have = true;
+        }
     }
     return may_have;
 }

@@ -219,18 +219,20 @@ static bool contradicts_chunk(const struct kafka_indexes *indexes, const struct 
 /* Returns false if the index entry refers to a later chunk. */
 static bool belongs_to_chunk(const struct content *content, const struct kafka_index_entry *entry)
 {
-    return entry->kind == KAFKA_INDEX_OFFSETS ? entry->position < content->chunk->position + content->chunk->size
-                                              : content->has_header && entry->offset <= content->last;
+    if (entry->kind == KAFKA_INDEX_OFFSETS) {
+        return entry->position < content->chunk->position + content->chunk->size;
+    }
+    return content->has_header && entry->offset <= content->last;
 }
 
 static bool has_more(const struct kafka_indexes *indexes)
 {
-    bool has_any = false;
-
     for (size_t i = 0; i < KAFKA_INDEX_KINDS; i++) {
-        has_any = has_any || indexes->indexes[i].next < indexes->indexes[i].count;
+        if (indexes->indexes[i].next < indexes->indexes[i].count) {
+            return true;
+        }
     }
-    return has_any;
+    return false;
 }
 
 /*
@@ -263,10 +265,13 @@ static int64_t track_transaction(struct kafka_indexes *indexes, const struct con
         return -1;
     }
     open->run = 0;
-    return kafka_control_batch_type(content->chunk->data, batch) == KAFKA_CONTROL_ABORT &&
-                   kafka_entry_verify_crc(&content->entry, content->chunk->data, &is_valid) && is_valid
-               ? open->first_offset
-               : -1;
+    if (kafka_control_batch_type(content->chunk->data, batch) != KAFKA_CONTROL_ABORT) {
+        return -1;
+    }
+    if (!kafka_entry_verify_crc(&content->entry, content->chunk->data, &is_valid) || !is_valid) {
+        return -1;
+    }
+    return open->first_offset;
 }
 
 /* Synthesizes an entry that is missing from the transaction index. */

@@ -28,7 +28,9 @@ static size_t on_peek(void *context, uint8_t *out, size_t size)
         return 0;
     }
     size_t available = kafka_read_ahead_size(probe->input) - probe->position;
-    size = size < available ? size : available;
+    if (size > available) {
+        size = available;
+    }
     memcpy(out, kafka_read_ahead_bytes(probe->input) + probe->position, size);
     probe->position += size;
     return size;

@@ -40,8 +40,10 @@ bool kafka_read_ahead_fill(struct kafka_read_ahead *input, size_t size)
         size_t missing = size - kafka_read_ahead_size(input);
         size_t read_size = missing < MIN_READ ? MIN_READ : missing;
         /* Grow gradually, so that a corrupt length cannot allocate much more memory than the file's size. */
-        read_size =
-            read_size < MIN_READ + kafka_read_ahead_size(input) ? read_size : MIN_READ + kafka_read_ahead_size(input);
+        size_t max_read = MIN_READ + kafka_read_ahead_size(input);
+        if (read_size > max_read) {
+            read_size = max_read;
+        }
         if (!reserve(input, read_size)) {
             input->is_eof = true;
             break;

@@ -7,8 +7,14 @@
 /* General categories Cc, Zl and Zp, and the property Bidi_Control (Unicode Standard Annex #9). */
 static bool is_control(gunichar c)
 {
-    return c < 0x20 || (c >= 0x7f && c <= 0x9f) || c == 0x61c || c == 0x200e || c == 0x200f ||
-           (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
+    if (c <= 0x9f) {
+        return c < 0x20 || c >= 0x7f;
+    }
+    bool is_separator = c == 0x2028 || c == 0x2029;
+    bool is_direction_mark = c == 0x61c || c == 0x200e || c == 0x200f;
+    bool is_embedding_or_override = c >= 0x202a && c <= 0x202e;
+    bool is_isolate = c >= 0x2066 && c <= 0x2069;
+    return is_separator || is_direction_mark || is_embedding_or_override || is_isolate;
 }
 
 /*
@@ -34,9 +40,25 @@ static size_t append_ascii(GString *out, const char *text, size_t length, enum k
     return i;
 }
 
+/* Returns the escape sequence for a tab or a line break, or NULL for any other character. */
+static const char *whitespace_escape(gunichar c)
+{
+    switch (c) {
+    case '\t':
+        return "\\t";
+    case '\n':
+        return "\\n";
+    case '\r':
+        return "\\r";
+    default:
+        return NULL;
+    }
+}
+
 static bool append_character(GString *out, gunichar c, enum kafka_quoting quoting)
 {
-    bool is_whitespace = c == '\t' || c == '\n' || c == '\r';
+    const char *escape = whitespace_escape(c);
+    bool is_whitespace = escape != NULL;
 
     if (c > MAX_CODE_POINT) {
         g_string_append_unichar(out, REPLACEMENT_CHARACTER);
@@ -47,7 +69,7 @@ static bool append_character(GString *out, gunichar c, enum kafka_quoting quotin
         return false;
     }
     if (is_whitespace && quoting != KAFKA_QUOTE_CSV) {
-        g_string_append(out, c == '\t' ? "\\t" : c == '\n' ? "\\n" : "\\r");
+        g_string_append(out, escape);
     } else {
         g_string_append_unichar(out, c);
     }

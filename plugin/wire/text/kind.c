@@ -51,21 +51,40 @@ size_t kafka_printable_length(const uint8_t *bytes, size_t length)
     return i;
 }
 
-/*
- * Returns the length of the multibyte UTF-8 character at `bytes`, or 0 if it is invalid or incomplete. The range check
- * on the second byte rejects overlong forms, surrogates and code points above U+10FFFF.
- */
-static size_t character_length(const uint8_t *bytes, size_t length)
+/* Returns the length of the multibyte UTF-8 character that starts with `first`, or 0 if none does. */
+static size_t declared_length(uint8_t first)
 {
-    uint8_t first = bytes[0];
-    size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-
-    if (first < 0xc2 || first > 0xf4 || size > length) {
+    if (first < 0xc2 || first > 0xf4) {
         return 0;
     }
-    uint8_t min = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-    uint8_t max = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-    if (bytes[1] < min || bytes[1] > max) {
+    if (first < 0xe0) {
+        return 2;
+    }
+    return first < 0xf0 ? 3 : 4;
+}
+
+static bool is_valid_second_byte(uint8_t first, uint8_t second)
+{
+    switch (first) {
+    case 0xe0: /* lower values are overlong forms */
+        return second >= 0xa0 && second <= 0xbf;
+    case 0xed: /* higher values are surrogates */
+        return second >= 0x80 && second <= 0x9f;
+    case 0xf0: /* lower values are overlong forms */
+        return second >= 0x90 && second <= 0xbf;
+    case 0xf4: /* higher values are above U+10FFFF */
+        return second >= 0x80 && second <= 0x8f;
+    default:
+        return second >= 0x80 && second <= 0xbf;
+    }
+}
+
+/* Returns the length of the multibyte UTF-8 character at `bytes`, or 0 if it is invalid or incomplete. */
+static size_t character_length(const uint8_t *bytes, size_t length)
+{
+    size_t size = declared_length(bytes[0]);
+
+    if (size == 0 || size > length || !is_valid_second_byte(bytes[0], bytes[1])) {
         return 0;
     }
     for (size_t i = 2; i < size; i++) {

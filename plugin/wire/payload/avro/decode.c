@@ -82,9 +82,10 @@ static const struct kafka_avro_member *read_choice(struct decoder *decoder, cons
     const char *problem = type->encoding == KAFKA_AVRO_ENUM ? "invalid enum index" : "invalid union index";
     int64_t index;
 
-    return read_long(decoder, &index) && require(decoder, (uint64_t)index < type->count, problem)
-               ? &type->members[index]
-               : NULL;
+    if (!read_long(decoder, &index) || !require(decoder, (uint64_t)index < type->count, problem)) {
+        return NULL;
+    }
+    return &type->members[index];
 }
 
 static bool read_fixed(struct decoder *decoder, int64_t size, struct kafka_value_event *event)

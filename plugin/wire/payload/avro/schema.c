@@ -11,7 +11,7 @@
 #define MAX_COMPILED_SIZE   ((size_t)32 << 20)
 #define ALLOCATION_OVERHEAD 24
 
-/* Default values, which only readers need, may contain NUL and integers of any size. */
+/* Default values, which only schema resolution needs, may contain NUL and integers of any size. */
 #define JSON_FLAGS (JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL)
 
 struct definition {
@@ -297,17 +297,25 @@ static bool parse_type(struct parser *parser, json_t *json, const char *space, c
 /* Returns the length of the comment at the start of the text, or 0 if there is none or it is not closed. */
 static size_t comment_length(const char *text, size_t length)
 {
-    bool is_block = length >= 2 && memcmp(text, "/*", 2) == 0;
-
-    if (!is_block && (length < 2 || memcmp(text, "//", 2) != 0)) {
+    if (length < 2 || text[0] != '/') {
         return 0;
     }
-    for (size_t i = 2; i < length; i++) {
-        if (is_block ? i > 2 && text[i - 1] == '*' && text[i] == '/' : text[i] == '\n' || text[i] == '\r') {
-            return i + 1;
+    if (text[1] == '/') {
+        for (size_t i = 2; i < length; i++) {
+            if (text[i] == '\n' || text[i] == '\r') {
+                return i + 1;
+            }
+        }
+        return length;
+    }
+    if (text[1] == '*') {
+        for (size_t i = 3; i < length; i++) {
+            if (text[i - 1] == '*' && text[i] == '/') {
+                return i + 1;
+            }
         }
     }
-    return is_block ? 0 : length;
+    return 0;
 }
 
 json_t *kafka_avro_load_json(const char *text, size_t length, json_error_t *error)

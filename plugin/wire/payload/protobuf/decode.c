@@ -230,9 +230,11 @@ static bool emit_field(struct kafka_pb_decoder *decoder, const struct kafka_pb_f
 
 static bool has_default(const struct kafka_pb_field *field)
 {
-    return field->is_repeated ? field->extendee == NULL
-                              : field->presence == KAFKA_PB_IMPLICIT && field->type != KAFKA_PB_MESSAGE &&
-                                    field->type != KAFKA_PB_UNRESOLVED;
+    if (field->is_repeated) {
+        return field->extendee == NULL;
+    }
+    return field->presence == KAFKA_PB_IMPLICIT && field->type != KAFKA_PB_MESSAGE &&
+           field->type != KAFKA_PB_UNRESOLVED;
 }
 
 /* Reports a field, which may be absent, of the message that begins at `start`. */

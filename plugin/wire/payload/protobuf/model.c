@@ -89,12 +89,16 @@ static char *copy(struct kafka_protobuf_schema *schema, const char *text, size_t
     return g_string_chunk_insert_len(schema->strings, text, (gssize)length);
 }
 
+static bool is_name_character(char c)
+{
+    return g_ascii_isalnum(c) || c == '_' || c == '.' || c == '-';
+}
+
 char *kafka_pb_name(struct kafka_protobuf_schema *schema, const char *text, size_t length)
 {
     size_t valid = 0;
 
-    while (valid < length &&
-           (g_ascii_isalnum(text[valid]) || text[valid] == '_' || text[valid] == '.' || text[valid] == '-')) {
+    while (valid < length && is_name_character(text[valid])) {
         valid++;
     }
     if (length == 0 || valid < length) {
@@ -114,8 +118,9 @@ void kafka_pb_add_import(struct kafka_protobuf_schema *schema, const char *text,
 static const char *qualify(struct kafka_protobuf_schema *schema, const struct kafka_protobuf_message *scope,
                            const char *name, bool in_brackets)
 {
-    char *text = g_strconcat(in_brackets ? "[" : "", scope->full_name, scope->parent != NULL ? "." : "", name,
-                             in_brackets ? "]" : "", NULL);
+    const char *dot = scope->parent != NULL ? "." : "";
+    char *text = in_brackets ? g_strconcat("[", scope->full_name, dot, name, "]", NULL)
+                             : g_strconcat(scope->full_name, dot, name, NULL);
     const char *result = copy(schema, text, strlen(text));
 
     g_free(text);

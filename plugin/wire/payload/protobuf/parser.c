@@ -114,6 +114,18 @@ static int32_t parse_number(struct parser *parser)
     return (int32_t)(is_negative ? -(int64_t)value : (int64_t)value);
 }
 
+/* Returns the value of the feature field_presence that the current token names. */
+static enum kafka_pb_presence presence_named(const struct parser *parser)
+{
+    if (is(parser, "IMPLICIT")) {
+        return KAFKA_PB_IMPLICIT;
+    }
+    if (is(parser, "LEGACY_REQUIRED")) {
+        return KAFKA_PB_REQUIRED;
+    }
+    return KAFKA_PB_EXPLICIT;
+}
+
 /* Skips past the first `last` outside brackets, and returns the options on the way that affect decoding. */
 static struct options skip_past(struct parser *parser, const char *last)
 {
@@ -123,9 +135,7 @@ static struct options skip_past(struct parser *parser, const char *last)
     for (size_t depth = 0; has_more(parser) && (depth > 0 || !is(parser, last));) {
         if (!is_custom && take(parser, "field_presence")) {
             if (take(parser, "=") || take(parser, ":")) {
-                options.presence = is(parser, "IMPLICIT")          ? KAFKA_PB_IMPLICIT
-                                   : is(parser, "LEGACY_REQUIRED") ? KAFKA_PB_REQUIRED
-                                                                   : KAFKA_PB_EXPLICIT;
+                options.presence = presence_named(parser);
             }
         } else if (!is_custom && take(parser, "map_entry")) {
             options.is_map_entry = take(parser, "=") && take(parser, "true");
@@ -133,9 +143,10 @@ static struct options skip_past(struct parser *parser, const char *last)
             if (is(parser, "{") || is(parser, "[")) {
                 depth++;
             } else if (is(parser, "}") || is(parser, "]")) {
-                if (depth-- == 0) {
+                if (depth == 0) {
                     break;
                 }
+                depth--;
             } else if (depth == 0 && (is(parser, "(") || is(parser, ","))) {
                 is_custom = is(parser, "(");
             }

@@ -63,8 +63,12 @@ enum kafka_pb_wire kafka_pb_wire_type(enum kafka_pb_type type)
 
 static bool fits(const struct kafka_pb_field *field, enum kafka_pb_wire wire)
 {
-    return wire == kafka_pb_wire_type(field->type) || (wire == KAFKA_PB_LEN && field->is_repeated) ||
-           (wire == KAFKA_PB_SGROUP && field->type == KAFKA_PB_MESSAGE) || field->type == KAFKA_PB_UNRESOLVED;
+    if (wire == kafka_pb_wire_type(field->type) || field->type == KAFKA_PB_UNRESOLVED) {
+        return true;
+    }
+    bool is_packed = wire == KAFKA_PB_LEN && field->is_repeated;
+    bool is_group = wire == KAFKA_PB_SGROUP && field->type == KAFKA_PB_MESSAGE;
+    return is_packed || is_group;
 }
 
 static bool scan_part(struct kafka_pb_decoder *decoder, const struct kafka_protobuf_message *message,
@@ -79,15 +83,17 @@ static bool scan_part(struct kafka_pb_decoder *decoder, const struct kafka_proto
             return false;
         }
         if (status != KAFKA_VALUE_OK) {
-            return kafka_pb_stop(decoder, status, "%s in %s",
-                                 status == KAFKA_VALUE_LIMIT ? "groups nested too deeply"
-                                                             : "malformed or truncated field",
-                                 message->full_name);
+            const char *problem =
+                status == KAFKA_VALUE_LIMIT ? "groups nested too deeply" : "malformed or truncated field";
+            return kafka_pb_stop(decoder, status, "%s in %s", problem, message->full_name);
         }
         const struct kafka_pb_field *field = kafka_pb_find_field(message, item.number);
-        if (field != NULL ? !fits(field, item.wire) : message->is_map_entry) {
+        /* Unknown fields are allowed, except in a map entry. */
+        bool is_mismatch = field != NULL ? !fits(field, item.wire) : message->is_map_entry;
+        if (is_mismatch) {
+            const char *name = field != NULL ? field->name : "in a map entry";
             return kafka_pb_stop(decoder, KAFKA_VALUE_MISMATCH, "field %d (%s) has unexpected wire type %d",
-                                 item.number, field != NULL ? field->name : "in a map entry", (int)item.wire);
+                                 item.number, name, (int)item.wire);
         }
         if (!kafka_pb_push(decoder, &item)) {
             return false;

@@ -128,7 +128,9 @@ static void index_messages(struct kafka_protobuf_schema *schema)
 {
     for (unsigned i = 0; i < schema->scopes->len; i++) {
         struct kafka_protobuf_message *type = schema->scopes->pdata[i];
-        type->is_map_entry = type->is_map_entry && is_valid_map_entry(type);
+        if (type->is_map_entry && !is_valid_map_entry(type)) {
+            type->is_map_entry = false;
+        }
         if (type->type == KAFKA_PB_MESSAGE && type->file == 0) {
             struct kafka_protobuf_message *parent = schema->scopes->pdata[type->parent->id];
             append(&parent->nested[true], type);

@@ -38,12 +38,24 @@ static bool has_fields(const struct kafka_protobuf_message *type, enum kafka_pb_
            !fields[0].is_repeated && !fields[1].is_repeated;
 }
 
+/* Returns whether a type has the fields that `form` relies on. A schema can define anything under a well-known name. */
+static bool supports_form(const struct kafka_protobuf_message *type, enum kafka_pb_form form)
+{
+    switch (form) {
+    case KAFKA_PB_WRAPPER:
+        return type->field_count == 1;
+    case KAFKA_PB_ANY:
+        return has_fields(type, KAFKA_PB_STRING, KAFKA_PB_BYTES);
+    default:
+        return true;
+    }
+}
+
 void kafka_pb_mark_well_known(struct kafka_protobuf_schema *schema)
 {
     for (size_t i = 0; i < G_N_ELEMENTS(forms); i++) {
         struct kafka_protobuf_message *type = kafka_pb_find_type(schema, &schema->root, forms[i].name);
-        if (type != NULL && (forms[i].form != KAFKA_PB_WRAPPER || type->field_count == 1) &&
-            (forms[i].form != KAFKA_PB_ANY || has_fields(type, KAFKA_PB_STRING, KAFKA_PB_BYTES))) {
+        if (type != NULL && supports_form(type, forms[i].form)) {
             type->form = forms[i].form;
         }
     }
@@ -73,16 +85,32 @@ static bool to_seconds(enum kafka_value_kind kind, int64_t seconds, int64_t nano
     return true;
 }
 
+/* Returns how many characters to drop from a nine-digit fraction, to leave 3, 6 or 9 digits, or none and no point. */
+static int count_redundant(int64_t nanos)
+{
+    if (nanos == 0) {
+        return 10;
+    }
+    if (nanos % 1000000 == 0) {
+        return 6;
+    }
+    return nanos % 1000 == 0 ? 3 : 0;
+}
+
 /* Uses the notation of ProtoJSON, such as "-1.500s". */
 static bool to_duration(int64_t seconds, int64_t nanos, struct kafka_value_event *event, char *text)
 {
-    if (!within(seconds, -MAX_DURATION, MAX_DURATION) ||
-        !within(nanos, seconds > 0 ? 0 : -MAX_NANOS, seconds < 0 ? 0 : MAX_NANOS)) {
+    /* The two parts must not have opposite signs. */
+    int64_t min_nanos = seconds > 0 ? 0 : -MAX_NANOS;
+    int64_t max_nanos = seconds < 0 ? 0 : MAX_NANOS;
+
+    if (!within(seconds, -MAX_DURATION, MAX_DURATION) || !within(nanos, min_nanos, max_nanos)) {
         return false;
     }
-    int length = g_snprintf(text, KAFKA_PB_TEXT_SIZE, "%s%" G_GINT64_FORMAT ".%09d",
-                            seconds < 0 || nanos < 0 ? "-" : "", (gint64)ABS(seconds), (int)ABS(nanos));
-    length -= nanos == 0 ? 10 : nanos % 1000000 == 0 ? 6 : nanos % 1000 == 0 ? 3 : 0;
+    const char *sign = seconds < 0 || nanos < 0 ? "-" : "";
+    int length = g_snprintf(text, KAFKA_PB_TEXT_SIZE, "%s%" G_GINT64_FORMAT ".%09d", sign, (gint64)ABS(seconds),
+                            (int)ABS(nanos));
+    length -= count_redundant(nanos);
     text[length] = 's';
     event->kind = KAFKA_VALUE_STRING;
     event->bytes = (const uint8_t *)text;
@@ -133,7 +161,9 @@ bool kafka_pb_convert(enum kafka_pb_form form, const struct kafka_pb_item *items
         if (items[i].number > field_counts[form] || items[i].wire != (is_bytes ? KAFKA_PB_LEN : KAFKA_PB_VARINT)) {
             return false;
         }
-        bytes = is_bytes ? &items[i] : bytes;
+        if (is_bytes) {
+            bytes = &items[i];
+        }
         field[items[i].number] = (int64_t)items[i].value;
     }
     switch (form) {
