@@ -22,9 +22,10 @@ static void keep_earliest(struct kafka_close_info *info, const struct kafka_fram
 
 int64_t kafka_tcp_idle_time(const struct kafka_tcp *tcp)
 {
-    return tcp->client != NULL && tcp->talker == tcp->client && tcp->client->burst.idle >= MIN_IDLE
-               ? tcp->client->burst.idle
-               : 0;
+    if (tcp->client == NULL || tcp->talker != tcp->client) {
+        return 0;
+    }
+    return tcp->client->burst.idle >= MIN_IDLE ? tcp->client->burst.idle : 0;
 }
 
 /* Uses the flow's TLS alert if it is earlier. An alert inferred from its length needs another close to confirm it. */
@@ -39,6 +40,15 @@ static void keep_alert(struct kafka_close_info *info, const struct kafka_tcp_flo
 struct kafka_close_info kafka_tcp_find_close(const struct kafka_tcp *tcp)
 {
     return kafka_tcp_find_close_for(tcp->client);
+}
+
+/* Returns whether a connection that has carried data was idle for long enough that a middlebox may have dropped it. */
+static bool was_idle(const struct kafka_tcp *tcp, const nstime_t *close_time)
+{
+    if (tcp->talker == NULL) {
+        return false;
+    }
+    return kafka_tcp_idle_time(tcp) > 0 || kafka_time_between(&tcp->last_data, close_time) >= MIN_IDLE;
 }
 
 struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *client)
@@ -59,19 +69,25 @@ struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *cl
         struct kafka_close_info earlier = {.frame = other->read_frame + 1};
         keep_earliest(&earlier, &other->fin, "closed", other == client);
         keep_alert(&earlier, other, other == client);
-        info = earlier.description != NULL ? earlier : info;
+        if (earlier.description != NULL) {
+            info = earlier;
+        }
     }
-    info.effective_frame = info.frame != 0 ? MAX(info.frame, (info.by_client ? broker : client)->read_frame + 1) : 0;
-    info.may_be_middlebox =
-        info.frame != 0 && info.frame == broker->rst.frame && tcp->talker != NULL &&
-        (kafka_tcp_idle_time(tcp) > 0 || kafka_time_between(&tcp->last_data, &info.time) >= MIN_IDLE);
+    if (info.frame != 0) {
+        const struct kafka_tcp_flow *receiver = info.by_client ? broker : client;
+        info.effective_frame = MAX(info.frame, receiver->read_frame + 1);
+        info.may_be_middlebox = info.frame == broker->rst.frame && was_idle(tcp, &info.time);
+    }
     info.is_one_way = broker->last.frame == 0 && broker->rst.frame == 0;
     return info;
 }
 
 const char *kafka_close_side(const struct kafka_close_info *info)
 {
-    return info->by_client ? "client" : info->may_be_middlebox ? "broker or a middlebox" : "broker";
+    if (info->by_client) {
+        return "client";
+    }
+    return info->may_be_middlebox ? "broker or a middlebox" : "broker";
 }
 
 bool kafka_tcp_is_delivered(const struct kafka_tcp_flow *flow, uint32_t frame)

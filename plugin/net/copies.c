@@ -65,8 +65,9 @@ struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg)
 
     while (flow->leg.original != NULL) {
         /* Shorten the path for the next call. */
-        flow->leg.original =
-            flow->leg.original->leg.original != NULL ? flow->leg.original->leg.original : flow->leg.original;
+        if (flow->leg.original->leg.original != NULL) {
+            flow->leg.original = flow->leg.original->leg.original;
+        }
         flow = flow->leg.original;
     }
     return flow;
@@ -77,9 +78,11 @@ static bool is_client(const struct kafka_tcp_flow *one, const struct kafka_tcp_f
 {
     int score = kafka_tcp_client_score(one) + kafka_tcp_client_score(other);
 
-    return score != 0 ? score > 0
-                      : MAX(one->sender.port, other->sender.port) >
-                            MAX(kafka_tcp_peer(one)->sender.port, kafka_tcp_peer(other)->sender.port);
+    if (score != 0) {
+        return score > 0;
+    }
+    return MAX(one->sender.port, other->sender.port) >
+           MAX(kafka_tcp_peer(one)->sender.port, kafka_tcp_peer(other)->sender.port);
 }
 
 /* Returns whether a segment of `flow` was seen before. Without timestamps, the bytes may match by chance. */

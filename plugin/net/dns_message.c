@@ -81,7 +81,11 @@ struct kafka_dns_answer kafka_dns_read_answer(const uint8_t *bytes, size_t size,
     answer.count = status == ARES_SUCCESS && (flags & RCODE_MASK) == 0 ? (unsigned)count : 0;
     answer.result = answer.count > 0 ? KAFKA_DNS_ADDRESS : by_rcode[flags & RCODE_MASK];
     for (unsigned i = 0; i < answer.count; i++) {
-        memcpy(answer.addresses[i], is_ipv6 ? (const void *)&ipv6[i].ip6addr : &ipv4[i].ipaddr, is_ipv6 ? 16 : 4);
+        if (is_ipv6) {
+            memcpy(answer.addresses[i], &ipv6[i].ip6addr, 16);
+        } else {
+            memcpy(answer.addresses[i], &ipv4[i].ipaddr, 4);
+        }
     }
     return answer;
 }

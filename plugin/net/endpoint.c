@@ -88,10 +88,12 @@ char *kafka_format_address(wmem_allocator_t *scope, const struct kafka_endpoint 
 char *kafka_format_endpoint(wmem_allocator_t *scope, const struct kafka_endpoint *endpoint)
 {
     char *address = kafka_format_address(NULL, endpoint);
-    char *text = address != NULL
-                     ? wmem_strdup_printf(scope, endpoint->length == 16 ? "[%s]:%u" : "%s:%u", address, endpoint->port)
-                     : NULL;
+    char *text = NULL;
 
+    if (address != NULL) {
+        bool is_ipv6 = endpoint->length == 16;
+        text = wmem_strdup_printf(scope, is_ipv6 ? "[%s]:%u" : "%s:%u", address, endpoint->port);
+    }
     wmem_free(NULL, address);
     return text;
 }

@@ -43,8 +43,11 @@ void kafka_icmp_read(struct kafka_icmp *error, const uint8_t *header, bool is_v6
             error->name = errors[i].name;
         }
     }
-    /* Read the next-hop MTU (RFC 1191, section 4). */
-    error->mtu = error->kind != KAFKA_ICMP_TOO_BIG ? 0 : is_v6 ? kafka_load32(header + 4) : kafka_load16(header + 6);
+    error->mtu = 0;
+    if (error->kind == KAFKA_ICMP_TOO_BIG) {
+        /* Read the next-hop MTU (RFC 1191, section 4). */
+        error->mtu = is_v6 ? kafka_load32(header + 4) : kafka_load16(header + 6);
+    }
 }
 
 char *kafka_icmp_describe(wmem_allocator_t *scope, const struct kafka_icmp *error)

@@ -29,8 +29,10 @@ void kafka_periods_add(struct kafka_periods *periods, wmem_allocator_t *scope, s
 
 const struct kafka_period *kafka_periods_get(const struct kafka_periods *periods, uint32_t age)
 {
-    return age < MIN(periods->count, KAFKA_MAX_PERIODS) ? &periods->ring[(periods->count - 1 - age) % KAFKA_MAX_PERIODS]
-                                                        : NULL;
+    if (age >= MIN(periods->count, KAFKA_MAX_PERIODS)) {
+        return NULL;
+    }
+    return &periods->ring[(periods->count - 1 - age) % KAFKA_MAX_PERIODS];
 }
 
 int64_t kafka_periods_overlap(const struct kafka_periods *periods, struct kafka_period window)

@@ -208,7 +208,9 @@ static void keep(struct kafka_stream_run *run, struct piece piece, int64_t end)
         return;
     }
     if (piece.is_decoded) {
-        piece.bytes = cost <= run->decoded_quota ? piece.bytes : NULL;
+        if (cost > run->decoded_quota) {
+            piece.bytes = NULL;
+        }
         run->decoded_quota -= MIN(cost, run->decoded_quota);
     }
     if (piece.bytes == NULL && last != NULL && last->bytes == NULL && last->end == piece.start) {

@@ -52,8 +52,10 @@ static void add_sample(struct kafka_round_trip_timer *timer, struct kafka_round_
     } else if (is_outlier && timer->outlier == 0) {
         timer->outlier = MAX(elapsed, 1);
     } else if (!timer->is_skewed) {
-        sample.time = is_outlier ? MAX(sample.time, timer->outlier) : sample.time;
-        timer->outlier = is_outlier ? 0 : timer->outlier;
+        if (is_outlier) {
+            sample.time = MAX(sample.time, timer->outlier);
+            timer->outlier = 0;
+        }
         kafka_round_trip_merge(&timer->result, sample);
     }
 }
@@ -74,12 +76,15 @@ void kafka_round_trip_start(struct kafka_round_trip_timer *timer, const struct k
 static bool is_immediate_ack(const struct kafka_round_trip_timer *timer, const struct kafka_round_trip_ack *ack,
                              int64_t elapsed)
 {
+    /* A negative offset means that a SYN is being timed. */
+    if (timer->offset < 0) {
+        return ack->continues_handshake;
+    }
     bool covers_several =
         ack->segment_size >= MIN_FULL_SEGMENT && ack->acknowledged - timer->offset > ack->segment_size;
     bool ends_series = timer->empty_acks >= MIN_EMPTY_ACKS && MIN(timer->result.time, elapsed) > KAFKA_LINUX_ACK_DELAY;
 
-    return timer->offset < 0 ? ack->continues_handshake
-                             : ack->is_empty && (elapsed < MIN_ACK_DELAY || covers_several || ends_series);
+    return ack->is_empty && (elapsed < MIN_ACK_DELAY || covers_several || ends_series);
 }
 
 void kafka_round_trip_stop(struct kafka_round_trip_timer *timer, struct kafka_round_trip_timer *peer,

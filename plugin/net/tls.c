@@ -137,6 +137,33 @@ static void track_encrypted(struct kafka_tcp_flow *flow, const struct kafka_fram
         peer->finished.frame != 0 && (flow != flow->tcp->client || tls->has_legacy_finished || lacks_certificate);
 }
 
+/* Returns whether the current record is an alert. In TLS 1.3, only its length distinguishes one from data. */
+static bool is_alert(const struct kafka_tls_flow *tls)
+{
+    uint8_t type = tls->head.bytes[0];
+    uint32_t length = kafka_tls_record_length(tls->head.bytes);
+
+    if (type == KAFKA_TLS_DATA && !tls->has_legacy_finished) {
+        return length == ALERT_LENGTH || length == PADDED_ALERT_LENGTH;
+    }
+    return type == KAFKA_TLS_ALERT;
+}
+
+/* Returns whether the current record starts the hello of the flow's side. */
+static bool is_hello(const struct kafka_tcp_flow *flow)
+{
+    const struct kafka_tls_flow *tls = &flow->tls;
+    const uint8_t *body = tls->head.bytes + KAFKA_TLS_HEADER_SIZE;
+    uint32_t length = kafka_tls_record_length(tls->head.bytes);
+    uint8_t hello_type = flow == flow->tcp->client ? KAFKA_TLS_CLIENT_HELLO : KAFKA_TLS_SERVER_HELLO;
+
+    if (tls->head.bytes[0] != KAFKA_TLS_HANDSHAKE || length < 4 || body[0] != hello_type) {
+        return false;
+    }
+    /* After a Hello Retry Request, a hello follows Change Cipher Spec. Unlike encrypted data, it has a valid length. */
+    return !tls->has_changed_cipher || (kafka_load32(body) & 0xffffff) == length - 4;
+}
+
 static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
 {
     struct kafka_tls_flow *tls = &flow->tls;
@@ -144,16 +171,12 @@ static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_t
     uint8_t type = tls->head.bytes[0];
     uint32_t length = kafka_tls_record_length(tls->head.bytes);
 
-    if (type == KAFKA_TLS_ALERT || (type == KAFKA_TLS_DATA && !tls->has_legacy_finished &&
-                                    (length == ALERT_LENGTH || length == PADDED_ALERT_LENGTH))) {
+    if (is_alert(tls)) {
         track_alert(tls, now);
         return;
     }
     tls->alert.frame = 0;
-    /* Recognize a hello. After a Hello Retry Request, one follows Change Cipher Spec; identify it by its length. */
-    if (type == KAFKA_TLS_HANDSHAKE && length >= 4 &&
-        body[0] == (flow == flow->tcp->client ? KAFKA_TLS_CLIENT_HELLO : KAFKA_TLS_SERVER_HELLO) &&
-        (!tls->has_changed_cipher || (kafka_load32(body) & 0xffffff) == length - 4)) {
+    if (is_hello(flow)) {
         if (!tls->has_hello && body[0] == KAFKA_TLS_CLIENT_HELLO && length > 4) {
             tls->hello = wmem_new0(flow->tcp->all->scope, struct kafka_tls_hello);
             tls->hello->missing.start = tls->next + tls->head.size;
@@ -172,10 +195,12 @@ static bool starts_with_hello(const struct kafka_tcp_segment *segment)
 {
     const uint8_t *bytes = segment->payload;
 
-    return segment->captured > KAFKA_TLS_HEADER_SIZE && kafka_is_tls_record(bytes, segment->captured) &&
-           bytes[0] == KAFKA_TLS_HANDSHAKE &&
-           (bytes[KAFKA_TLS_HEADER_SIZE] == KAFKA_TLS_CLIENT_HELLO ||
-            bytes[KAFKA_TLS_HEADER_SIZE] == KAFKA_TLS_SERVER_HELLO);
+    if (segment->captured <= KAFKA_TLS_HEADER_SIZE || !kafka_is_tls_record(bytes, segment->captured) ||
+        bytes[0] != KAFKA_TLS_HANDSHAKE) {
+        return false;
+    }
+    uint8_t message_type = bytes[KAFKA_TLS_HEADER_SIZE];
+    return message_type == KAFKA_TLS_CLIENT_HELLO || message_type == KAFKA_TLS_SERVER_HELLO;
 }
 
 /* Sets the TLS version if the hello at the start of the segment is the server's. */
@@ -337,9 +362,13 @@ static bool classify_close(struct kafka_tls_failure *failure)
     if (closed.frame == 0 || !client->tls.has_hello || closed.is_one_way || !is_intact(client) || !is_intact(server)) {
         return false;
     }
-    if (may_be_complete && (closed.by_client || (has_alert && closer->alert_code >= 0) ||
-                            kafka_time_between(&client->tls.finished.time, &closed.time) > MAX_REJECTION_DELAY)) {
-        return false;
+    if (may_be_complete) {
+        /* Only a prompt close by the server, without a readable alert, counts as a rejection. */
+        bool has_readable_alert = has_alert && closer->alert_code >= 0;
+        bool is_late = kafka_time_between(&client->tls.finished.time, &closed.time) > MAX_REJECTION_DELAY;
+        if (closed.by_client || has_readable_alert || is_late) {
+            return false;
+        }
     }
     failure->by_client = closed.by_client;
     failure->is_inferred = may_be_complete || (has_alert && closer->is_alert_inferred);
@@ -353,6 +382,13 @@ static bool classify_close(struct kafka_tls_failure *failure)
     return true;
 }
 
+/* Returns whether the flow's segment in `frame` closes the connection, or may supply what was sent before the close. */
+static bool may_complete_close(const struct kafka_tcp_flow *flow, uint32_t frame)
+{
+    return flow->fin.frame == frame || flow->rst.frame == frame || flow->read_frame == frame ||
+           flow->delivery.last_retransmission.frame == frame;
+}
+
 static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
 {
     struct kafka_tcp *tcp = flow->tcp;
@@ -364,9 +400,7 @@ static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_f
         bool is_plaintext = tcp->messages > 0 && !client->tls.has_hello;
         failure.kind = is_plaintext ? KAFKA_TLS_FAILED_PLAINTEXT : KAFKA_TLS_FAILED_ALERT;
         failure.alert_code = sender->tls.alert_code;
-    } else if ((flow->fin.frame != now->frame && flow->rst.frame != now->frame && flow->read_frame != now->frame &&
-                flow->delivery.last_retransmission.frame != now->frame) ||
-               !classify_close(&failure)) {
+    } else if (!may_complete_close(flow, now->frame) || !classify_close(&failure)) {
         return;
     }
     tcp->tls_failure = wmem_memdup(tcp->all->scope, &failure, sizeof failure);

@@ -57,7 +57,9 @@ void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const 
         memcpy(end->address, bytes + tcp - (2 - i) * end->length, end->length);
         is_kafka |= all->is_kafka_port != NULL && all->is_kafka_port(end->port);
     }
-    all->tunneled = all->tunneled != NULL ? all->tunneled : wmem_map_new(all->scope, hash_ends, ends_equal);
+    if (all->tunneled == NULL) {
+        all->tunneled = wmem_map_new(all->scope, hash_ends, ends_equal);
+    }
     if (is_kafka && !wmem_map_contains(all->tunneled, &flow)) {
         wmem_map_insert(all->tunneled, wmem_memdup(all->scope, &flow, sizeof flow), all);
     }

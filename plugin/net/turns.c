@@ -32,7 +32,9 @@ static void track_opening(struct kafka_tcp_flow *flow, int64_t start)
 {
     wmem_allocator_t *scope = flow->tcp->all->scope;
 
-    flow->turns = flow->turns != NULL ? flow->turns : wmem_new0(scope, struct kafka_turn_counter);
+    if (flow->turns == NULL) {
+        flow->turns = wmem_new0(scope, struct kafka_turn_counter);
+    }
     if (flow->turns->sent.end == 0 || flow->turns->received.end > 0) {
         add_current(&flow->turns->finished, scope, flow);
         *flow->turns = (struct kafka_turn_counter){flow->turns->finished, .sent.start = start};

@@ -144,14 +144,14 @@ static bool is_followed(struct kafka_deferred *deferred, uint16_t port)
 /* A record whose journal is being replayed. */
 struct replayed {
     struct kafka_deferred_record *record;
-    struct kafka_journal_reader reader;
+    struct kafka_journal_cursor cursor;
 };
 
 /* Orders journals by their next segments. The time decides if a read filter has made frames share a number. */
 static int compare_next(const void *one, const void *other, void *context G_GNUC_UNUSED)
 {
-    const struct kafka_frame_time a = kafka_journal_peek(&((const struct replayed *)one)->reader);
-    const struct kafka_frame_time b = kafka_journal_peek(&((const struct replayed *)other)->reader);
+    const struct kafka_frame_time a = kafka_journal_peek(&((const struct replayed *)one)->cursor);
+    const struct kafka_frame_time b = kafka_journal_peek(&((const struct replayed *)other)->cursor);
 
     if (a.frame != b.frame) {
         return a.frame < b.frame ? -1 : 1;
@@ -170,12 +170,12 @@ static void replay_all(const struct kafka_deferred *deferred, GSequence *queue)
     while (!g_sequence_is_empty(queue)) {
         GSequenceIter *first = g_sequence_get_begin_iter(queue);
         struct replayed *next = g_sequence_get(first);
-        if (kafka_journal_peek(&next->reader).frame == 0) {
+        if (kafka_journal_peek(&next->cursor).frame == 0) {
             kafka_deferred_end(next->record, KAFKA_TRACKED);
             g_sequence_remove(first);
             continue;
         }
-        kafka_journal_read(&next->reader, &restored);
+        kafka_journal_read(&next->cursor, &restored);
         deferred->replay(deferred->context, &restored.segment);
         g_sequence_sort_changed(first, compare_next, NULL);
     }

@@ -56,10 +56,10 @@ static void put(struct kafka_journal **journal, const void *bytes, size_t size)
     (*journal)->size = used + size;
 }
 
-static void get(struct kafka_journal_reader *reader, void *bytes, size_t size)
+static void get(struct kafka_journal_cursor *cursor, void *bytes, size_t size)
 {
-    memcpy(bytes, reader->journal->bytes + reader->offset, size);
-    reader->offset += size;
+    memcpy(bytes, cursor->journal->bytes + cursor->offset, size);
+    cursor->offset += size;
 }
 
 void kafka_journal_append(struct kafka_journal **journal, const struct kafka_tcp_segment *segment, unsigned side,
@@ -113,17 +113,17 @@ static struct kafka_frame_time time_of(const struct entry *entry)
     return (struct kafka_frame_time){entry->frame, {(time_t)entry->seconds, (int)entry->nanoseconds}};
 }
 
-struct kafka_frame_time kafka_journal_peek(const struct kafka_journal_reader *reader)
+struct kafka_frame_time kafka_journal_peek(const struct kafka_journal_cursor *cursor)
 {
     struct entry entry = {0};
 
-    if (reader->journal != NULL && reader->offset < reader->journal->size) {
-        memcpy(&entry, reader->journal->bytes + reader->offset, sizeof entry);
+    if (cursor->journal != NULL && cursor->offset < cursor->journal->size) {
+        memcpy(&entry, cursor->journal->bytes + cursor->offset, sizeof entry);
     }
     return time_of(&entry);
 }
 
-static void read_payload(struct kafka_journal_reader *reader, struct kafka_restored_segment *restored,
+static void read_payload(struct kafka_journal_cursor *cursor, struct kafka_restored_segment *restored,
                          bool has_excerpts)
 {
     GByteArray *payload = restored->payload;
@@ -133,23 +133,23 @@ static void read_payload(struct kafka_journal_reader *reader, struct kafka_resto
     g_byte_array_set_size(payload, restored->segment.captured + 1);
     memset(payload->data, 0, payload->len);
     if (has_excerpts) {
-        get(reader, &size, sizeof size);
+        get(cursor, &size, sizeof size);
     }
-    kafka_excerpts_restore(payload->data, reader->journal->bytes + reader->offset, size);
-    reader->offset += size;
+    kafka_excerpts_restore(payload->data, cursor->journal->bytes + cursor->offset, size);
+    cursor->offset += size;
     restored->segment.payload = payload->data;
 }
 
-void kafka_journal_read(struct kafka_journal_reader *reader, struct kafka_restored_segment *restored)
+void kafka_journal_read(struct kafka_journal_cursor *cursor, struct kafka_restored_segment *restored)
 {
     struct kafka_tcp_segment *segment = &restored->segment;
     struct entry entry;
 
-    get(reader, &entry, sizeof entry);
+    get(cursor, &entry, sizeof entry);
     *segment = (struct kafka_tcp_segment){
         .at = time_of(&entry),
-        .source = reader->ends[entry.side],
-        .destination = reader->ends[!entry.side],
+        .source = cursor->ends[entry.side],
+        .destination = cursor->ends[!entry.side],
         .sequence = entry.sequence,
         .acknowledgment = entry.acknowledgment,
         .flags = (uint8_t)entry.flags,
@@ -165,17 +165,17 @@ void kafka_journal_read(struct kafka_journal_reader *reader, struct kafka_restor
         .has_alert = entry.has_alert,
     };
     if (entry.has_captured) {
-        get(reader, &segment->captured, sizeof segment->captured);
+        get(cursor, &segment->captured, sizeof segment->captured);
     }
     if (entry.has_alert) {
-        get(reader, segment->alert, sizeof segment->alert);
+        get(cursor, segment->alert, sizeof segment->alert);
     }
     if (entry.has_dns_answer) {
-        get(reader, (void *)&segment->dns_answer, sizeof(void *));
+        get(cursor, (void *)&segment->dns_answer, sizeof(void *));
     }
     if (entry.has_error) {
-        get(reader, &restored->error, sizeof restored->error);
+        get(cursor, &restored->error, sizeof restored->error);
         segment->error = &restored->error;
     }
-    read_payload(reader, restored, entry.has_excerpts);
+    read_payload(cursor, restored, entry.has_excerpts);
 }

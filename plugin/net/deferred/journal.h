@@ -15,7 +15,7 @@ extern uint64_t kafka_stored_segments;
 void kafka_journal_append(struct kafka_journal **journal, const struct kafka_tcp_segment *segment, unsigned side,
                           const GByteArray *excerpts);
 
-struct kafka_journal_reader {
+struct kafka_journal_cursor {
     const struct kafka_journal *journal;
     const struct kafka_endpoint *ends; /* the two sides */
     size_t offset;                     /* of the next segment; initially 0 */
@@ -29,12 +29,12 @@ struct kafka_restored_segment {
 };
 
 /* Returns the frame and time of the next segment, or frame 0 if there is none. */
-struct kafka_frame_time kafka_journal_peek(const struct kafka_journal_reader *reader);
+struct kafka_frame_time kafka_journal_peek(const struct kafka_journal_cursor *cursor);
 
 /*
  * Reads the next segment, which must exist. Its payload has zeros between the excerpts, its window is 0 or 1, and its
  * time is limited to the years 1970 to 2106, as in a pcap file.
  */
-void kafka_journal_read(struct kafka_journal_reader *reader, struct kafka_restored_segment *restored);
+void kafka_journal_read(struct kafka_journal_cursor *cursor, struct kafka_restored_segment *restored);
 
 #endif

@@ -28,7 +28,9 @@ static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segmen
     uint16_t length = kafka_tls_record_length(segment->payload);
     if (segment->payload[0] == KAFKA_TLS_HANDSHAKE && !tcp->has_tls_data) {
         tcp->has_tls_handshake = true;
-        tcp->client = tcp->client != NULL ? tcp->client : flow;
+        if (tcp->client == NULL) {
+            tcp->client = flow;
+        }
     } else if (kafka_tls_is_data(segment->payload)) {
         tcp->has_tls_data = true;
         bool is_clients_turn = tcp->tls_turns % 2 == 0;

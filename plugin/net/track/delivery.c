@@ -53,31 +53,52 @@ static void add_delay(struct kafka_tcp_flow *flow, enum kafka_tcp_delay_kind kin
                            &(struct kafka_tcp_delays){1, end->frame, length, length, *start, *end});
 }
 
+static bool contains(struct kafka_tcp_span span, int64_t offset)
+{
+    return span.start <= offset && offset < span.end;
+}
+
+/* Returns whether a retransmission ended a long wait, but was captured only after its own acknowledgment. */
+static bool follows_own_ack(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+                            struct kafka_tcp_span span)
+{
+    const struct kafka_tcp_delivery *delivery = &flow->delivery;
+
+    if (delivery->hole_since.frame == 0 || !contains(span, delivery->hole) || !flow->tcp->all->has_early_acks) {
+        return false;
+    }
+    return kafka_tcp_lacks(flow, span) ||
+           kafka_time_between(&delivery->hole_ack, &segment->at.time) < KAFKA_TCP_MIN_LOSS_TIME;
+}
+
 void kafka_delivery_track_loss(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
                                struct kafka_tcp_span span)
 {
-    bool is_acknowledged = flow->delivery.hole_since.frame != 0 && span.start <= flow->delivery.hole &&
-                           flow->delivery.hole < span.end && flow->tcp->all->has_early_acks &&
-                           (kafka_tcp_lacks(flow, span) ||
-                            kafka_time_between(&flow->delivery.hole_ack, &segment->at.time) < KAFKA_TCP_MIN_LOSS_TIME);
-    const struct kafka_frame_time *since = is_acknowledged ? &flow->delivery.hole_since : &flow->delivery.progress;
+    struct kafka_tcp_delivery *delivery = &flow->delivery;
+    bool is_acknowledged = follows_own_ack(flow, segment, span);
+    bool has_awaited_byte = is_acknowledged || contains(span, flow->acknowledged);
+    bool is_window_zero = kafka_tcp_peer(flow)->window.zero_since.frame != 0;
+    const struct kafka_frame_time *since = is_acknowledged ? &delivery->hole_since : &delivery->progress;
     const struct kafka_period loss = {since->time, segment->at.time};
 
-    if (since->frame != 0 && (is_acknowledged || (span.start <= flow->acknowledged && flow->acknowledged < span.end)) &&
-        kafka_tcp_peer(flow)->window.zero_since.frame == 0 && kafka_period_length(loss) >= KAFKA_TCP_MIN_LOSS_TIME) {
-        kafka_periods_add(&flow->delivery.losses, flow->tcp->all->scope, loss);
-        /* Count the delay here, unless end_delays() already did for an earlier retransmission. */
-        if (is_acknowledged && flow->delivery.loss_frame <= since->frame) {
-            add_delay(flow, KAFKA_TCP_DELAY_LOSS, since, &segment->at);
-            /* Retract the late ACK. It seemed late only because the retransmission had not been captured yet. */
-            if (flow->delivery.delays[KAFKA_TCP_DELAY_LATE_ACK].last.frame > since->frame) {
-                flow->delivery.delays[KAFKA_TCP_DELAY_LATE_ACK] = flow->delivery.delays[EARLIER_LATE_ACKS];
-            }
-        }
-        flow->delivery.progress = is_acknowledged ? segment->at : flow->delivery.progress;
-        flow->delivery.loss_frame = segment->at.frame;
-        flow->delivery.loss_length = segment->length;
+    if (since->frame == 0 || !has_awaited_byte || is_window_zero ||
+        kafka_period_length(loss) < KAFKA_TCP_MIN_LOSS_TIME) {
+        return;
     }
+    kafka_periods_add(&delivery->losses, flow->tcp->all->scope, loss);
+    /* Count the delay here, unless end_delays() already did for an earlier retransmission. */
+    if (is_acknowledged && delivery->loss_frame <= since->frame) {
+        add_delay(flow, KAFKA_TCP_DELAY_LOSS, since, &segment->at);
+        /* Retract the late ACK. It seemed late only because the retransmission had not been captured yet. */
+        if (delivery->delays[KAFKA_TCP_DELAY_LATE_ACK].last.frame > since->frame) {
+            delivery->delays[KAFKA_TCP_DELAY_LATE_ACK] = delivery->delays[EARLIER_LATE_ACKS];
+        }
+    }
+    if (is_acknowledged) {
+        delivery->progress = segment->at;
+    }
+    delivery->loss_frame = segment->at.frame;
+    delivery->loss_length = segment->length;
 }
 
 bool kafka_delivery_track_newest(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,

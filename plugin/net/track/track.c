@@ -166,7 +166,9 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
     flow->segment_end = start + segment->length;
     if (start > flow->reached) {
         bool has_gap = kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->acknowledged, flow->reached});
-        flow->delivery.resent.gap = has_gap ? flow->delivery.resent.gap : segment->at;
+        if (!has_gap) {
+            flow->delivery.resent.gap = segment->at;
+        }
         flow->delivery.resent.gap_timestamp = segment->timestamp;
     }
     if (is_syn ? flow->last.frame == 0 : segment->length > 1 && start >= MAX(flow->reached, flow->sent.start)) {
@@ -200,7 +202,9 @@ void kafka_tcp_track_icmp(struct kafka_tcp_flow *flow, uint32_t sequence, const 
 
     if (flow->has_origin && offset >= flow->acknowledged - 1 && offset <= flow->sent.end + 1) {
         const struct kafka_frame_time since = kafka_tcp_pending_icmp(flow) != NULL ? flow->icmp->since : error->at;
-        flow->icmp = flow->icmp != NULL ? flow->icmp : wmem_new(flow->tcp->all->scope, struct kafka_icmp);
+        if (flow->icmp == NULL) {
+            flow->icmp = wmem_new(flow->tcp->all->scope, struct kafka_icmp);
+        }
         *flow->icmp = *error;
         flow->icmp->since = since;
     }
