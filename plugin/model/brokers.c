@@ -136,10 +136,11 @@ static const char *ip_address(const struct kafka_model *model, const struct kafk
 static const char *with_port(const struct kafka_model *model, const char *host, uint16_t port, bool is_quoted)
 {
     host = kafka_name_key(host);
-    return host != NULL
-               ? intern(model, wmem_strdup_printf(NULL, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port),
-                        is_quoted)
-               : NULL;
+    if (host == NULL) {
+        return NULL;
+    }
+    bool is_ipv6 = strchr(host, ':') != NULL;
+    return intern(model, wmem_strdup_printf(NULL, is_ipv6 ? "[%s]:%u" : "%s:%u", host, port), is_quoted);
 }
 
 /* An advertised host: a name, an IP address, or the two addresses of "localhost". */
@@ -188,9 +189,10 @@ static const char *intern_name(const struct kafka_model *model, const char *name
 {
     struct kafka_endpoint unused[2];
 
-    return name != NULL && kafka_parse_endpoints(name, 0, unused) == 0
-               ? kafka_strings_intern(model->strings, name, false)->text
-               : NULL;
+    if (name == NULL || kafka_parse_endpoints(name, 0, unused) != 0) {
+        return NULL;
+    }
+    return kafka_strings_intern(model->strings, name, false)->text;
 }
 
 /* Returns the peer's interned server name, or else its IP address. */
@@ -289,7 +291,9 @@ void kafka_peer_add_evidence(const struct kafka_model *model, struct kafka_broke
     if (peer->rule != KAFKA_RULE_NONE && rule > peer->rule) {
         return;
     }
-    node.id = rule == peer->rule && nodes_conflict(peer->node, node) ? -1 : node.id;
+    if (rule == peer->rule && nodes_conflict(peer->node, node)) {
+        node.id = -1;
+    }
     peer->rule = rule;
     peer->node = node;
     peer->generation = 0;
@@ -339,6 +343,25 @@ static const char *resolved_name(const struct kafka_tcp_flow *server)
     return is_stale && server->has_origin ? NULL : name->text;
 }
 
+/*
+ * Returns whether a router may have chosen the broker, by a server name or a proxy handshake. It can do so once the
+ * client has sent data. `flow` may be NULL.
+ */
+static bool may_have_router(const struct kafka_tcp_flow *flow, bool has_server_name)
+{
+    if (flow == NULL || flow->tcp->talker == NULL) {
+        return false;
+    }
+    bool has_proxy_handshake = flow->has_preamble && !flow->tcp->has_tls_handshake;
+    return has_server_name || has_proxy_handshake;
+}
+
+/* Returns whether a connection began after `frame`, to a server that has never sent anything. `flow` may be NULL. */
+static bool is_unanswered_attempt(const struct kafka_tcp_flow *flow, uint32_t frame)
+{
+    return flow != NULL && flow->tcp->first.frame > frame && !flow->source->has_sent && flow->tcp->talker == NULL;
+}
+
 /* Applies the rules that need no message on the connection itself, and sets the ID from the first that matches. */
 static void look_up(const struct kafka_model *model, const struct kafka_broker_peer *peer, const char *name,
                     struct kafka_broker *broker)
@@ -353,10 +376,7 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
     const struct fact *advertised = find(model, (struct key){ADVERTISED, ip, port});
     const struct fact *server = find(model, server_key(SERVER, ip, peer));
     const struct fact *by_port = find(model, (struct key){ADVERTISED, NULL, port});
-    /* Once the client has sent data, a router may choose the broker by a server name or a proxy handshake. */
-    bool may_be_routed =
-        tcp != NULL && tcp->talker != NULL &&
-        (name != NULL || server->text != NULL || (peer->flow->has_preamble && !tcp->has_tls_handshake));
+    bool may_be_routed = may_have_router(peer->flow, name != NULL || server->text != NULL);
     bool is_reassigned = server->frame < advertised->conflict_frame && advertised->conflict_frame < start;
     /* A connection from before the capture that gets no packet back may have led to a previous owner of the address. */
     bool is_dead = tcp != NULL && peer->flow->last.frame == 0 && kafka_tcp_peer(peer->flow)->syn.frame == 0 &&
@@ -368,7 +388,8 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
     bool has_metadata = find(model, (struct key){MEMBER, NULL, 0})->node.cluster != NULL;
     /* Other clusters use the same ports: the host must have sent Metadata, or be one that was tried afterward. */
     bool is_related = find(model, (struct key){MEMBER, ip, 0})->node.cluster != NULL ||
-                      (tcp != NULL && start > by_port->frame && !peer->flow->source->has_sent && tcp->talker == NULL);
+                      is_unanswered_attempt(peer->flow, by_port->frame);
+    bool has_sent_payload = tcp != NULL && peer->flow->last_payload.frame != 0;
     const char *resolved = resolved_name(peer->flow);
     const struct {
         const struct fact *fact;
@@ -386,20 +407,23 @@ static void look_up(const struct kafka_model *model, const struct kafka_broker_p
         {find(model, (struct key){ADVERTISED, resolved, port}), KAFKA_RULE_DNS,
          resolved != NULL && !may_be_routed && server->conflict_frame == 0},
         {find(model, server_key(RESOLVED, ip, peer)), KAFKA_RULE_DNS,
-         !may_be_routed && server->frame == 0 && tcp != NULL && peer->flow->last_payload.frame != 0},
+         !may_be_routed && server->frame == 0 && has_sent_payload},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rules); i++) {
         const struct kafka_broker_id node = rules[i].fact->node;
         if (rules[i].applies && node.id >= 0 && !kafka_clusters_differ(node.cluster, broker->node.cluster)) {
-            broker->node =
-                (struct kafka_broker_id){node.cluster != NULL ? node.cluster : broker->node.cluster, node.id};
+            if (node.cluster != NULL) {
+                broker->node.cluster = node.cluster;
+            }
+            broker->node.id = node.id;
             broker->rule = rules[i].rule;
             return;
         }
     }
-    broker->node.cluster =
-        broker->node.cluster != NULL ? broker->node.cluster : kafka_cluster_id(advertised->node.cluster);
+    if (broker->node.cluster == NULL) {
+        broker->node.cluster = kafka_cluster_id(advertised->node.cluster);
+    }
 }
 
 /* Derives the broker's addresses from its host and its ID. */
@@ -428,8 +452,11 @@ static bool is_current(const struct kafka_model *model, const struct kafka_broke
 
 struct kafka_broker kafka_broker_of(const struct kafka_model *model, const struct kafka_broker_peer *peer)
 {
-    if (peer == NULL || is_current(model, peer)) {
-        return peer != NULL ? peer->known : (struct kafka_broker){.node.id = -1};
+    if (peer == NULL) {
+        return (struct kafka_broker){.node.id = -1};
+    }
+    if (is_current(model, peer)) {
+        return peer->known;
     }
     const char *name = intern_name(model, server_name(peer));
     const char *ip = ip_address(model, &peer->endpoint);
@@ -441,10 +468,14 @@ struct kafka_broker kafka_broker_of(const struct kafka_model *model, const struc
     if (peer->endpoint.length > 0) {
         look_up(model, peer, name, &broker);
     }
-    if (peer->rule != KAFKA_RULE_NONE && (broker.rule == KAFKA_RULE_NONE || peer->rule <= broker.rule) &&
-        !kafka_clusters_differ(peer->node.cluster, cluster)) {
-        broker.node = (struct kafka_broker_id){peer->node.cluster != NULL ? peer->node.cluster : broker.node.cluster,
-                                               peer->node.id};
+    /* A lower rule is stronger. */
+    bool own_evidence_wins =
+        peer->rule != KAFKA_RULE_NONE && (broker.rule == KAFKA_RULE_NONE || peer->rule <= broker.rule);
+    if (own_evidence_wins && !kafka_clusters_differ(peer->node.cluster, cluster)) {
+        if (peer->node.cluster != NULL) {
+            broker.node.cluster = peer->node.cluster;
+        }
+        broker.node.id = peer->node.id;
         broker.rule = peer->rule;
     }
     broker.node = kafka_broker_id_resolve(model, broker.node);

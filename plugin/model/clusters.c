@@ -96,7 +96,9 @@ void kafka_clusters_update(struct kafka_model *model, const char *cluster_id, wm
     GPtrArray *previous = g_ptr_array_new();
     GHashTable *ids = g_hash_table_new(kafka_direct_hash, g_direct_equal);
 
-    model->clusters = model->clusters != NULL ? model->clusters : new_clusters(model->scope);
+    if (model->clusters == NULL) {
+        model->clusters = new_clusters(model->scope);
+    }
     for (uint32_t i = 0; i < kafka_list_count(brokers); i++) {
         struct kafka_listing *listing = intern_listing(model, cluster_id, wmem_array_index(brokers, i));
         if (listing != NULL && g_hash_table_add(ids, GINT_TO_POINTER(listing->id))) {
@@ -136,7 +138,13 @@ static const char several_clusters[] = "several";
 
 const char *kafka_clusters_join(const char *one, const char *other)
 {
-    return one == NULL ? other : other == NULL || other == one ? one : several_clusters;
+    if (one == NULL) {
+        return other;
+    }
+    if (other == NULL || other == one) {
+        return one;
+    }
+    return several_clusters;
 }
 
 bool kafka_clusters_differ(const char *one, const char *other)

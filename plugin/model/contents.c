@@ -7,7 +7,7 @@
 /* Bounds the memory for one message. */
 #define MAX_ITEMS (1U << 20)
 
-struct reader {
+struct collector {
     struct kafka_contents *contents;
     wmem_allocator_t *pool;
     struct kafka_model *model;
@@ -30,38 +30,40 @@ static void *last_of(wmem_array_t *list)
     return wmem_array_index(list, wmem_array_get_count(list) - 1);
 }
 
-static struct kafka_name name_of(const struct reader *reader, const struct kafka_leaf *leaf)
+static struct kafka_name name_of(const struct collector *collector, const struct kafka_leaf *leaf)
 {
-    return (struct kafka_name){reader->bytes->data + leaf->value.offset, leaf->value.length};
+    return (struct kafka_name){collector->bytes->data + leaf->value.offset, leaf->value.length};
 }
 
-static struct kafka_partition *intern_partition(const struct reader *reader, const struct kafka_leaf *leaf)
+static struct kafka_partition *intern_partition(const struct collector *collector, const struct kafka_leaf *leaf)
 {
-    return kafka_partition_intern(reader->model->topics,
-                                  &(struct kafka_partition_ref){reader->topic, (int32_t)leaf->integer});
+    return kafka_partition_intern(collector->model->topics,
+                                  &(struct kafka_partition_ref){collector->topic, (int32_t)leaf->integer});
 }
 
-static void add_item(struct reader *reader, const struct kafka_leaf *leaf)
+static void add_item(struct collector *collector, const struct kafka_leaf *leaf)
 {
-    struct kafka_contents *contents = reader->contents;
+    struct kafka_contents *contents = collector->contents;
 
     if (contents->item_count == MAX_ITEMS) {
-        contents->overflow = contents->overflow != 0 ? contents->overflow : leaf->offset;
-        reader->item = &reader->unused;
+        if (contents->overflow == 0) {
+            contents->overflow = leaf->offset;
+        }
+        collector->item = &collector->unused;
         return;
     }
-    if (contents->item_count == reader->capacity) {
-        reader->capacity = MAX(2 * reader->capacity, 1);
-        contents->items = wmem_realloc(reader->pool, contents->items, reader->capacity * sizeof *contents->items);
+    if (contents->item_count == collector->capacity) {
+        collector->capacity = MAX(2 * collector->capacity, 1);
+        contents->items = wmem_realloc(collector->pool, contents->items, collector->capacity * sizeof *contents->items);
     }
-    reader->item = &contents->items[contents->item_count++];
-    *reader->item = (struct kafka_item){
-        .partition = intern_partition(reader, leaf),
+    collector->item = &contents->items[contents->item_count++];
+    *collector->item = (struct kafka_item){
+        .partition = intern_partition(collector, leaf),
         .offset = -1,
-        .error = reader->early_error,
+        .error = collector->early_error,
         .leader = KAFKA_LEADER_UNKNOWN,
         .leader_epoch = -1,
-        .group = reader->group,
+        .group = collector->group,
         .high_watermark = -1,
         .last_stable_offset = -1,
         .log_start_offset = -1,
@@ -70,9 +72,9 @@ static void add_item(struct reader *reader, const struct kafka_leaf *leaf)
     };
 }
 
-static void read_error(struct reader *reader, const struct kafka_leaf *leaf)
+static void read_error(struct collector *collector, const struct kafka_leaf *leaf)
 {
-    struct kafka_contents *contents = reader->contents;
+    struct kafka_contents *contents = collector->contents;
     int16_t code = (int16_t)leaf->integer;
 
     contents->has_errors |= code != 0;
@@ -84,58 +86,60 @@ static void read_error(struct reader *reader, const struct kafka_leaf *leaf)
     case KAFKA_PATH_MetadataResponse_Topics_ErrorCode:
     case KAFKA_PATH_MetadataResponse_Topics_Partitions_ErrorCode:
     case KAFKA_PATH_OffsetForLeaderEpochResponse_Topics_Partitions_ErrorCode:
-        reader->early_error = code;
+        collector->early_error = code;
         break;
     case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcknowledgeErrorCode:
-        reader->item->acknowledge_error = code;
+        collector->item->acknowledge_error = code;
         break;
     case KAFKA_PATH_MetadataResponse_ErrorCode:
         break;
     default:
-        if (!reader->item->has_error) {
-            reader->item->has_error = true;
-            reader->item->error = code;
+        if (!collector->item->has_error) {
+            collector->item->has_error = true;
+            collector->item->error = code;
         }
         break;
     }
 }
 
 /* Reads the fields that have the same role in every message. */
-static void read_by_meaning(struct reader *reader, const struct kafka_leaf *leaf)
+static void read_by_meaning(struct collector *collector, const struct kafka_leaf *leaf)
 {
-    struct kafka_contents *contents = reader->contents;
+    struct kafka_contents *contents = collector->contents;
 
     switch (leaf->field->meaning) {
     case KAFKA_MEANING_TOPIC_NAME:
     case KAFKA_MEANING_TOPIC_ID:
-        kafka_partition_ref_set_topic(&reader->topic, reader->bytes->data, leaf,
+        kafka_partition_ref_set_topic(&collector->topic, collector->bytes->data, leaf,
                                       leaf->field->meaning == KAFKA_MEANING_TOPIC_ID);
-        contents->first_topic = contents->first_topic.bytes != NULL ? contents->first_topic : reader->topic;
+        if (contents->first_topic.bytes == NULL) {
+            contents->first_topic = collector->topic;
+        }
         break;
     case KAFKA_MEANING_PARTITION:
         if (leaf->index < 0) {
-            add_item(reader, leaf);
+            add_item(collector, leaf);
         }
         break;
     case KAFKA_MEANING_ERROR_CODE:
-        read_error(reader, leaf);
+        read_error(collector, leaf);
         break;
     case KAFKA_MEANING_BROKER_ID:
     case KAFKA_MEANING_SUBJECT_BROKER:
-        reader->broker.id = (int32_t)leaf->integer;
+        collector->broker.id = (int32_t)leaf->integer;
         break;
     case KAFKA_MEANING_HOST:
-        reader->broker.host = name_of(reader, leaf);
+        collector->broker.host = name_of(collector, leaf);
         break;
     case KAFKA_MEANING_PORT:
-        reader->broker.port = (int32_t)leaf->integer;
-        kafka_list_add(&contents->brokers, reader->pool, &reader->broker, sizeof reader->broker);
+        collector->broker.port = (int32_t)leaf->integer;
+        kafka_list_add(&contents->brokers, collector->pool, &collector->broker, sizeof collector->broker);
         break;
     case KAFKA_MEANING_RACK:
-        if (reader->is_request) {
-            contents->rack = name_of(reader, leaf);
+        if (collector->is_request) {
+            contents->rack = name_of(collector, leaf);
         } else if (contents->brokers != NULL) {
-            ((struct kafka_advertised_broker *)last_of(contents->brokers))->rack = name_of(reader, leaf);
+            ((struct kafka_advertised_broker *)last_of(contents->brokers))->rack = name_of(collector, leaf);
         }
         break;
     default:
@@ -143,9 +147,9 @@ static void read_by_meaning(struct reader *reader, const struct kafka_leaf *leaf
     }
 }
 
-static void read_message_field(struct reader *reader, const struct kafka_leaf *leaf)
+static void read_message_field(struct collector *collector, const struct kafka_leaf *leaf)
 {
-    struct kafka_contents *contents = reader->contents;
+    struct kafka_contents *contents = collector->contents;
     struct kafka_fetch_parameters *fetch = &contents->fetch;
 
     switch (leaf->field->path) {
@@ -185,10 +189,10 @@ static void read_message_field(struct reader *reader, const struct kafka_leaf *l
         contents->acks = (int16_t)leaf->integer;
         break;
     case KAFKA_PATH_ApiVersionsRequest_ClientSoftwareName:
-        contents->software = name_of(reader, leaf);
+        contents->software = name_of(collector, leaf);
         break;
     case KAFKA_PATH_ApiVersionsRequest_ClientSoftwareVersion:
-        contents->software_version = name_of(reader, leaf);
+        contents->software_version = name_of(collector, leaf);
         break;
     case KAFKA_PATH_FetchRequest_MinBytes:
     case KAFKA_PATH_ShareFetchRequest_MinBytes:
@@ -204,38 +208,38 @@ static void read_message_field(struct reader *reader, const struct kafka_leaf *l
         break;
     case KAFKA_PATH_FetchRequest_ForgottenTopicsData_Partitions:
     case KAFKA_PATH_ShareFetchRequest_ForgottenTopicsData_Partitions: {
-        const struct kafka_partition *forgotten = intern_partition(reader, leaf);
-        kafka_list_add(&fetch->forgotten, reader->pool, (const void *)&forgotten, sizeof(struct kafka_partition *));
+        const struct kafka_partition *forgotten = intern_partition(collector, leaf);
+        kafka_list_add(&fetch->forgotten, collector->pool, (const void *)&forgotten, sizeof(struct kafka_partition *));
         break;
     }
     case KAFKA_PATH_MetadataRequest_AllowAutoTopicCreation:
         contents->forbids_auto_create = leaf->integer == 0;
         break;
     case KAFKA_PATH_MetadataResponse_ClusterId:
-        contents->cluster_id = name_of(reader, leaf);
+        contents->cluster_id = name_of(collector, leaf);
         break;
     case KAFKA_PATH_MetadataRequest_Topics_Name:
     case KAFKA_PATH_MetadataResponse_Topics_Name: {
-        const struct kafka_topic_status topic = {name_of(reader, leaf), NULL, reader->early_error};
-        kafka_list_add(&contents->topics, reader->pool, &topic, sizeof topic);
+        const struct kafka_topic_status topic = {name_of(collector, leaf), NULL, collector->early_error};
+        kafka_list_add(&contents->topics, collector->pool, &topic, sizeof topic);
         break;
     }
     case KAFKA_PATH_MetadataResponse_Topics_TopicId:
         if (contents->topics != NULL) {
-            ((struct kafka_topic_status *)last_of(contents->topics))->id = name_of(reader, leaf).bytes;
+            ((struct kafka_topic_status *)last_of(contents->topics))->id = name_of(collector, leaf).bytes;
         }
         break;
     case KAFKA_PATH_OffsetFetchResponse_Groups_GroupId:
-        reader->group = kafka_group_intern(reader->model, name_of(reader, leaf));
+        collector->group = kafka_group_intern(collector->model, name_of(collector, leaf));
         break;
     default:
         break;
     }
 }
 
-static void read_partition_field(struct reader *reader, const struct kafka_leaf *leaf)
+static void read_partition_field(struct collector *collector, const struct kafka_leaf *leaf)
 {
-    struct kafka_item *item = reader->item;
+    struct kafka_item *item = collector->item;
 
     switch (leaf->field->path) {
     case KAFKA_PATH_FetchRequest_Topics_Partitions_FetchOffset:
@@ -281,100 +285,100 @@ static void read_partition_field(struct reader *reader, const struct kafka_leaf 
         item->leader_epoch = (int32_t)leaf->integer;
         break;
     case KAFKA_PATH_FetchResponse_Responses_Partitions_AbortedTransactions_ProducerId:
-        reader->producer_id = leaf->integer;
+        collector->producer_id = leaf->integer;
         break;
     case KAFKA_PATH_FetchResponse_Responses_Partitions_AbortedTransactions_FirstOffset: {
-        const struct kafka_aborted_transaction aborted = {leaf->integer, reader->producer_id};
-        kafka_list_add(&item->aborted, reader->pool, &aborted, sizeof aborted);
+        const struct kafka_aborted_transaction aborted = {leaf->integer, collector->producer_id};
+        kafka_list_add(&item->aborted, collector->pool, &aborted, sizeof aborted);
         break;
     }
     case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcquiredRecords_FirstOffset:
     case KAFKA_PATH_ShareFetchRequest_Topics_Partitions_AcknowledgementBatches_FirstOffset:
     case KAFKA_PATH_ShareAcknowledgeRequest_Topics_Partitions_AcknowledgementBatches_FirstOffset:
-        reader->range.first = leaf->integer;
+        collector->range.first = leaf->integer;
         break;
     case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcquiredRecords_LastOffset:
     case KAFKA_PATH_ShareFetchRequest_Topics_Partitions_AcknowledgementBatches_LastOffset:
     case KAFKA_PATH_ShareAcknowledgeRequest_Topics_Partitions_AcknowledgementBatches_LastOffset:
-        reader->range.last = leaf->integer;
+        collector->range.last = leaf->integer;
         break;
     case KAFKA_PATH_ShareFetchResponse_Responses_Partitions_AcquiredRecords_DeliveryCount:
-        reader->range.delivery_count = (int16_t)leaf->integer;
-        kafka_list_add(&item->ranges, reader->pool, &reader->range, sizeof reader->range);
+        collector->range.delivery_count = (int16_t)leaf->integer;
+        kafka_list_add(&item->ranges, collector->pool, &collector->range, sizeof collector->range);
         break;
     default:
-        read_message_field(reader, leaf);
+        read_message_field(collector, leaf);
         break;
     }
 }
 
 static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    struct reader *reader = context;
+    struct collector *collector = context;
 
     if (leaf->field->type == KAFKA_TYPE_RECORDS) {
-        reader->item->has_records = true;
-        reader->item->records_field = leaf->offset;
-        reader->item->records = leaf->value;
-        reader->item->records.offset = leaf->offset + leaf->length - leaf->value.length;
-    } else if (leaf->value.offset + leaf->value.length <= reader->bytes->captured) {
-        read_by_meaning(reader, leaf);
-        read_partition_field(reader, leaf);
+        collector->item->has_records = true;
+        collector->item->records_field = leaf->offset;
+        collector->item->records = leaf->value;
+        collector->item->records.offset = leaf->offset + leaf->length - leaf->value.length;
+    } else if (leaf->value.offset + leaf->value.length <= collector->bytes->captured) {
+        read_by_meaning(collector, leaf);
+        read_partition_field(collector, leaf);
     }
 }
 
 /* Keeps arrays of fixed-size numbers as they are on the wire, if they were captured completely. */
 static void on_array_begin(void *context, const struct kafka_field *field, size_t offset, size_t prefix, int32_t count)
 {
-    struct reader *reader = context;
+    struct collector *collector = context;
     size_t start = offset + prefix;
-    size_t end = MIN(reader->bytes->captured, reader->bytes->limit);
+    size_t end = MIN(collector->bytes->captured, collector->bytes->limit);
 
     if (count < 0 || start > end) {
         return;
     }
     if (field->path == KAFKA_PATH_MetadataResponse_Topics_Partitions_IsrNodes &&
         (size_t)count <= (end - start) / sizeof(int32_t)) {
-        reader->item->isr = reader->bytes->data + start;
-        reader->item->isr_count = (uint32_t)count;
+        collector->item->isr = collector->bytes->data + start;
+        collector->item->isr_count = (uint32_t)count;
     } else if ((field->path == KAFKA_PATH_ShareFetchRequest_Topics_Partitions_AcknowledgementBatches_AcknowledgeTypes ||
                 field->path ==
                     KAFKA_PATH_ShareAcknowledgeRequest_Topics_Partitions_AcknowledgementBatches_AcknowledgeTypes) &&
                (size_t)count <= end - start) {
-        reader->range.types = reader->bytes->data + start;
-        reader->range.type_count = (uint32_t)count;
-        kafka_list_add(&reader->item->ranges, reader->pool, &reader->range, sizeof reader->range);
+        collector->range.types = collector->bytes->data + start;
+        collector->range.type_count = (uint32_t)count;
+        kafka_list_add(&collector->item->ranges, collector->pool, &collector->range, sizeof collector->range);
     }
 }
 
 static void on_problem(void *context, const struct kafka_problem *problem)
 {
-    const struct reader *reader = context;
+    const struct collector *collector = context;
 
-    reader->contents->has_failed |= kafka_problem_fails_parse(problem, reader->is_request);
+    collector->contents->has_failed |= kafka_problem_fails_parse(problem, collector->is_request);
 }
 
 static void on_tag_begin(void *context, const struct kafka_tag *tag)
 {
-    const struct reader *reader = context;
+    const struct collector *collector = context;
 
-    reader->contents->has_misplaced_tag |= tag->misplaced != NULL;
+    collector->contents->has_misplaced_tag |= tag->misplaced != NULL;
 }
 
 void kafka_contents_read(struct kafka_contents *contents, wmem_allocator_t *pool, struct kafka_model *model,
                          const struct kafka_body *body, bool is_request)
 {
-    struct reader reader = {contents, pool, model, &body->cursor, is_request, .broker.id = -1};
+    struct collector collector = {contents, pool, model, &body->cursor, is_request, .broker.id = -1};
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
 
     *contents = (struct kafka_contents){.fetch.replica = -1};
-    reader.item = &reader.unused;
+    collector.item = &collector.unused;
     visitor.leaf = on_leaf;
     visitor.array_begin = on_array_begin;
     visitor.tag_begin = on_tag_begin;
     visitor.problem = on_problem;
-    contents->result = kafka_walk(&cursor, body->message, body->version, &visitor, &reader);
+    contents->result = kafka_walk(&cursor, body->message, body->version, &visitor, &collector);
     if (contents->overflow != 0 && contents->result == KAFKA_WALK_COMPLETE) {
         contents->result = KAFKA_WALK_TRUNCATED;
     }

@@ -161,10 +161,14 @@ static void set_answer(const struct kafka_dns *dns, struct kafka_dns_query *quer
     for (unsigned i = 0; i < answer.count; i++) {
         struct key key = {query->lookups->host, .address.length = query->is_ipv6 ? 16 : 4};
         memcpy(key.address.address, answer.addresses[i], key.address.length);
-        key.host = kafka_endpoint_is_loopback(&key.address) ? local_host : key.host;
+        if (kafka_endpoint_is_loopback(&key.address)) {
+            key.host = local_host;
+        }
         struct entry *entry = get_entry(dns, key);
         query->lookups->resolved[query->is_ipv6] = query;
-        entry->rival = entry->query != query && is_current(entry->query) ? entry->query : entry->rival;
+        if (entry->query != query && is_current(entry->query)) {
+            entry->rival = entry->query;
+        }
         entry->query = query;
     }
 }
@@ -200,7 +204,9 @@ static const struct kafka_hostname *match_name(const struct kafka_dns *dns, stru
         /* If the host resolves "kafka" without a search, then "kafka.apache.org" is another name. */
         bool is_other = *end != '\0' && resolved != NULL && resolved->is_exact && resolved->steps == 1 &&
                         strchr(key.name->text, '.') == NULL;
-        longest = key.name != NULL && !is_other ? key.name : longest;
+        if (key.name != NULL && !is_other) {
+            longest = key.name;
+        }
         if (entry != NULL && has_just_failed(entry->lookups->latest[question->is_ipv6], now)) {
             break;
         }
@@ -219,8 +225,21 @@ static bool is_waiting(const struct kafka_dns_query *query, const struct kafka_d
         return true;
     }
     /* Otherwise, it may belong to a later lookup, and the response to this one was not captured. */
-    return question->is_response ? query->retries > 0 || is_recent(&query->sent, now, MIN_TIMEOUT)
-                                 : query->successor == NULL || query->successor->answered.frame == 0;
+    if (question->is_response) {
+        return query->retries > 0 || is_recent(&query->sent, now, MIN_TIMEOUT);
+    }
+    return query->successor == NULL || query->successor->answered.frame == 0;
+}
+
+/* Returns whether a message repeats a pending query, and comes too late to be a copy or a parallel lookup. */
+static bool is_retry(const struct kafka_dns_query *pending, const struct kafka_dns_datagram *datagram,
+                     const struct kafka_dns_question *question)
+{
+    if (question->is_response || datagram->is_quoted) {
+        return false;
+    }
+    int64_t min_interval = pending->id == question->id ? MAX_PAUSE : MIN_TIMEOUT;
+    return !is_recent(&pending->last_sent, &datagram->at, min_interval);
 }
 
 /* Returns false if the message is not about a broker name that is known so far. */
@@ -232,9 +251,12 @@ static bool track_message(struct kafka_dns *dns, const struct kafka_dns_datagram
         kafka_without_port(question->is_response ? datagram->destination : datagram->source);
     const struct kafka_hostname *name = match_name(dns, host, question, now);
 
-    if (name == NULL || is_full(dns)) {
-        *dns->dropped += name != NULL;
-        return name != NULL;
+    if (name == NULL) {
+        return false;
+    }
+    if (is_full(dns)) {
+        (*dns->dropped)++;
+        return true;
     }
     uint64_t fingerprint = kafka_fingerprint(0, (const uint8_t *)question->name, strlen(question->name));
     struct entry *entry = get_entry(dns, (struct key){host, .question = fingerprint << 1 | question->is_ipv6});
@@ -245,8 +267,7 @@ static bool track_message(struct kafka_dns *dns, const struct kafka_dns_datagram
 
     if (!is_pending && !is_copy) {
         entry->query = add_query(dns, (struct key){host, .name = name}, question, datagram, same);
-    } else if (is_pending && !question->is_response && !datagram->is_quoted &&
-               !is_recent(&same->last_sent, now, same->id == question->id ? MAX_PAUSE : MIN_TIMEOUT)) {
+    } else if (is_pending && is_retry(same, datagram, question)) {
         same->retries++;
         same->has_retries = true;
         same->last_sent = *now;
@@ -272,10 +293,16 @@ void kafka_dns_track(struct kafka_dns *dns, const struct kafka_dns_datagram *dat
 {
     struct kafka_dns_question question;
 
-    if (datagram->source.length == 0 || !kafka_dns_read_question(datagram->bytes, datagram->size, &question) ||
-        (datagram->is_quoted && question.is_response) || track_message(dns, datagram, &question)) {
+    if (datagram->source.length == 0 || !kafka_dns_read_question(datagram->bytes, datagram->size, &question)) {
         return;
     }
+    if (datagram->is_quoted && question.is_response) {
+        return;
+    }
+    if (track_message(dns, datagram, &question)) {
+        return;
+    }
+    /* Store the message, because its name may yet turn out to be a broker's. */
     struct kafka_dns_bucket *bucket = get_bucket(dns, question.name);
     size_t size = MIN(datagram->size, KAFKA_DNS_MAX_SIZE);
     struct kafka_dns_datagram *copy = wmem_realloc(dns->scope, bucket->slots[bucket->oldest], sizeof *copy + size);
@@ -314,7 +341,9 @@ void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, cons
     uint32_t *latest = NULL;
 
     KAFKA_FOR_EACH (const struct kafka_hostname, name, names) {
-        latest = latest != NULL ? latest : name->latest_frame;
+        if (latest == NULL) {
+            latest = name->latest_frame;
+        }
     }
     uint32_t previous = latest != NULL ? *latest : 0;
     KAFKA_FOR_EACH (struct kafka_hostname, name, names) {
@@ -324,7 +353,9 @@ void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, cons
             name->left = name->listed;
             name->left_led_frame = name->led_frame;
         }
-        latest = latest != NULL ? latest : wmem_new(dns->scope, uint32_t);
+        if (latest == NULL) {
+            latest = wmem_new(dns->scope, uint32_t);
+        }
         *latest = at->frame;
         name->latest_frame = latest;
         name->listed = *at;
@@ -339,10 +370,12 @@ static const struct kafka_dns_query *find_answer(const struct kafka_dns *dns, st
     if (entry == NULL) {
         return NULL;
     }
-    const struct kafka_dns_query *query =
-        name == NULL || entry->query->lookups->name == name ? entry->query : entry->rival;
-    return is_current(query) && (name != NULL ? query->lookups->name == name : !is_current(entry->rival)) ? query
-                                                                                                          : NULL;
+    if (name == NULL) {
+        /* The address must belong to only one name. */
+        return is_current(entry->query) && !is_current(entry->rival) ? entry->query : NULL;
+    }
+    const struct kafka_dns_query *query = entry->query->lookups->name == name ? entry->query : entry->rival;
+    return is_current(query) && query->lookups->name == name ? query : NULL;
 }
 
 const struct kafka_dns_query *kafka_dns_find_answer(const struct kafka_dns *dns, const struct kafka_endpoint *host,

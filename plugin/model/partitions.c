@@ -121,7 +121,9 @@ struct kafka_leadership *kafka_partition_update(const struct kafka_model *model,
         partition->leadership = wmem_new0(model->scope, struct kafka_leadership);
     }
     struct kafka_leadership *current = partition->leadership;
-    cluster = cluster != NULL ? cluster : current->cluster;
+    if (cluster == NULL) {
+        cluster = current->cluster;
+    }
     *current = previous;
     current->cluster = cluster;
     current->frame = now->frame;
@@ -212,7 +214,9 @@ struct kafka_log_offset kafka_partition_watermark(const struct kafka_partition *
         if (name != topic && (kafka_topic_resolve(name) == topic || kafka_topic_inferred_frame(topic) != 0)) {
             const struct kafka_log_offset found = own_watermark(kafka_partition_in(partition, name), frame);
             source = topic;
-            linked = found.frame >= kafka_topic_first_frame(topic) ? found : linked;
+            if (found.frame >= kafka_topic_first_frame(topic)) {
+                linked = found;
+            }
         }
     } else if (kafka_list_count(ids) > MAX_IDS) {
         return linked;
@@ -265,8 +269,8 @@ struct kafka_log_offset kafka_partition_log_end(const struct kafka_partition *pa
     uint32_t valid_after =
         MAX(kafka_partition_leadership(partition)->leader_frame, kafka_topic_first_frame(partition->topic));
     /* With acks=1, the high watermark trails the acknowledged offsets. */
-    return written.frame > valid_after && (watermark.frame == 0 || written.offset > watermark.offset) ? written
-                                                                                                      : watermark;
+    bool exceeds_watermark = watermark.frame == 0 || written.offset > watermark.offset;
+    return written.frame > valid_after && exceeds_watermark ? written : watermark;
 }
 
 struct kafka_log_offset kafka_partition_lag(const struct kafka_partition *partition, int64_t committed, uint32_t frame)

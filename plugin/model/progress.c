@@ -6,7 +6,7 @@
 
 struct entry {
     struct key {
-        const void *reader;
+        const void *holder; /* a connection, group or client */
         const struct kafka_partition *partition;
     } key;
     struct kafka_progress progress;
@@ -55,24 +55,26 @@ const struct kafka_start *kafka_start_find(const struct kafka_model *model, cons
 }
 
 /* Returns the state that a connection, group or client has in a partition, or NULL. */
-static void *find_position(const struct kafka_model *model, const void *reader, const struct kafka_partition *partition)
+static void *find_position(const struct kafka_model *model, const void *holder, const struct kafka_partition *partition)
 {
     const struct kafka_partition_forms forms = kafka_partition_forms(partition);
     void *position = NULL;
 
     /* If both forms had a position before they were linked, that of the ID stays in use. */
     for (unsigned i = 0; model->positions != NULL && i < forms.count; i++) {
-        void *found = wmem_map_lookup(model->positions, &(struct key){reader, forms.all[i]});
-        position = found != NULL && (position == NULL || forms.all[i]->topic->ref.is_id) ? found : position;
+        void *found = wmem_map_lookup(model->positions, &(struct key){holder, forms.all[i]});
+        if (found != NULL && (position == NULL || forms.all[i]->topic->ref.is_id)) {
+            position = found;
+        }
     }
     return position;
 }
 
 /* Like find_position(), but adds `size` zeroed bytes if there is none. */
-static void *ensure_position(struct kafka_model *model, const void *reader, const struct kafka_partition *partition,
+static void *ensure_position(struct kafka_model *model, const void *holder, const struct kafka_partition *partition,
                              size_t size)
 {
-    void *position = find_position(model, reader, partition);
+    void *position = find_position(model, holder, partition);
 
     if (position != NULL) {
         return position;
@@ -81,7 +83,7 @@ static void *ensure_position(struct kafka_model *model, const void *reader, cons
         model->positions = wmem_map_new(model->scope, hash_key, keys_equal);
     }
     position = wmem_alloc0(model->scope, size);
-    wmem_map_insert(model->positions, wmem_memdup(model->scope, &(struct key){reader, partition}, sizeof(struct key)),
+    wmem_map_insert(model->positions, wmem_memdup(model->scope, &(struct key){holder, partition}, sizeof(struct key)),
                     position);
     return position;
 }
@@ -101,7 +103,7 @@ struct kafka_position *kafka_connection_position(struct kafka_model *model, cons
     return ensure_position(model, connection, partition, sizeof(struct kafka_position));
 }
 
-/* The groups of a partition. It is stored as the position of no reader. */
+/* The groups of a partition. It is stored as the position whose holder is NULL. */
 struct group_list {
     const struct kafka_group_position *newest;
 };
@@ -144,8 +146,8 @@ static void add(struct kafka_progress *sum, const struct kafka_progress *part, u
         sum->committed = part->committed;
     }
     const struct kafka_member *owner = part->owner;
-    if (owner != NULL && owner->is_active && owner->assignment == part->owner_assignment &&
-        (sum->owner == NULL || owner->generation > sum->owner->generation)) {
+    bool still_owns = owner != NULL && owner->is_active && owner->assignment == part->owner_assignment;
+    if (still_owns && (sum->owner == NULL || owner->generation > sum->owner->generation)) {
         sum->owner = owner;
     }
     sum->acquired = kafka_add64(sum->acquired, part->acquired);

@@ -145,9 +145,16 @@ const struct kafka_topic_name *kafka_topic_ids_find(const struct kafka_topic_ids
         return id[KAFKA_UUID_SIZE - 1] == 1 ? &metadata : NULL;
     }
     const struct kafka_topic_name *found = wmem_map_lookup(ids->tracked, id);
-    found = found != NULL ? found : wmem_map_lookup(ids->fallbacks, id);
-    found = found != NULL ? found : wmem_map_lookup(ids->inferred, id);
-    return found != NULL && found->is_inferred && wmem_map_contains(ids->known_names, found->name) ? NULL : found;
+    if (found == NULL) {
+        found = wmem_map_lookup(ids->fallbacks, id);
+    }
+    if (found == NULL) {
+        found = wmem_map_lookup(ids->inferred, id);
+    }
+    if (found != NULL && found->is_inferred && wmem_map_contains(ids->known_names, found->name)) {
+        return NULL;
+    }
+    return found;
 }
 
 uint64_t kafka_topic_ids_generation(const struct kafka_topic_ids *ids)

@@ -237,8 +237,8 @@ static struct kafka_topic_forms forms_of_name(const struct kafka_topic *name)
 
     for (const struct kafka_topic *id; forms.count < KAFKA_MAX_FORMS && (id = next_id(name, &position)) != NULL;) {
         bool is_replaced = false;
-        for (unsigned i = 1; i < forms.count; i++) {
-            is_replaced = is_replaced || may_share_cluster(id, forms.all[i]);
+        for (unsigned i = 1; i < forms.count && !is_replaced; i++) {
+            is_replaced = may_share_cluster(id, forms.all[i]);
         }
         if (!is_replaced) {
             forms.all[forms.count++] = id;
@@ -277,7 +277,9 @@ const struct kafka_topic *kafka_topic_predecessor(const struct kafka_topic *topi
         if (is_older && id != topic && may_share_cluster(id, topic)) {
             return id;
         }
-        is_older = is_older || id == topic;
+        if (id == topic) {
+            is_older = true;
+        }
     }
     return NULL;
 }
