@@ -27,9 +27,10 @@ static struct kafka_authentications *ensure_list(struct kafka_authentications **
 
 static struct kafka_authentication *find(const struct kafka_authentications *list, uint32_t number)
 {
-    return number > 0 && number <= kafka_list_count(list->all)
-               ? *(struct kafka_authentication **)wmem_array_index(list->all, number - 1)
-               : NULL;
+    if (number == 0 || number > kafka_list_count(list->all)) {
+        return NULL;
+    }
+    return *(struct kafka_authentication **)wmem_array_index(list->all, number - 1);
 }
 
 static struct kafka_authentication *begin_authentication(struct kafka_authentications *list)
@@ -70,6 +71,19 @@ static bool find_token(const struct kafka_message_info *info, const struct kafka
     return has_token || info->api_key < 0;
 }
 
+/* Returns the name of a family's mechanism if it can be inferred without a handshake, otherwise NULL. */
+static const char *implied_mechanism(enum kafka_sasl_family family)
+{
+    switch (family) {
+    case KAFKA_SASL_GSSAPI:
+        return "GSSAPI";
+    case KAFKA_SASL_AWS_MSK_IAM:
+        return "AWS_MSK_IAM";
+    default:
+        return NULL;
+    }
+}
+
 /* Returns the attempt that a message belongs to, starting one if needed. `token` is a client token or NULL. */
 static struct kafka_authentication *find_authentication(struct kafka_authentications *list,
                                                         const struct kafka_cursor *token)
@@ -82,9 +96,7 @@ static struct kafka_authentication *find_authentication(struct kafka_authenticat
         if (current == NULL || family != KAFKA_SASL_UNKNOWN) {
             current = begin_authentication(list);
             current->family = family;
-            current->mechanism = family == KAFKA_SASL_GSSAPI        ? "GSSAPI"
-                                 : family == KAFKA_SASL_AWS_MSK_IAM ? "AWS_MSK_IAM"
-                                                                    : NULL;
+            current->mechanism = implied_mechanism(family);
         }
     }
     return current;
@@ -96,7 +108,9 @@ static void track_secret(const struct kafka_authentications *list, struct kafka_
 {
     struct kafka_sasl_secret secret = kafka_sasl_secret(authentication->family, token);
 
-    authentication->has_public_token = authentication->has_public_token || secret.bytes.is_null;
+    if (secret.bytes.is_null) {
+        authentication->has_public_token = true;
+    }
     /* Use the longest secret: shorter tokens are acknowledgments or continuations. */
     if (!secret.bytes.is_null && secret.bytes.length > authentication->secret_length) {
         struct kafka_iam_message iam;

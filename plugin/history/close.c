@@ -64,7 +64,9 @@ const struct kafka_exchange *kafka_find_oldest_unanswered(const struct kafka_con
     for (const struct kafka_exchange *each = connection->last_request;
          each != NULL && responded < connection->request_count && (!each->expects_response || each->number > responded);
          each = each->earlier) {
-        oldest = each->expects_response ? each : oldest;
+        if (each->expects_response) {
+            oldest = each;
+        }
     }
     return oldest != NULL && is_explained_by_violation(oldest, connection) ? NULL : oldest;
 }

@@ -110,13 +110,13 @@ uint32_t kafka_connection_versions(const struct kafka_connection *connection, in
 void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_model *model,
                                      struct kafka_exchange *exchange, const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor reader = *cursor;
+    struct kafka_cursor rest = *cursor;
     struct kafka_request_header header;
 
-    if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
+    if (kafka_read_request_header(&rest, &header) != KAFKA_OK) {
         return;
     }
-    struct kafka_identity *identity = kafka_identity_track(&connection->identity, connection->scope, &header, &reader,
+    struct kafka_identity *identity = kafka_identity_track(&connection->identity, connection->scope, &header, &rest,
                                                            kafka_authentications_user(connection->authentications));
     if (identity->client == NULL) {
         kafka_model_identify(model, identity, &connection->client_endpoint);
@@ -155,10 +155,10 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
                                                     const struct kafka_frame_time *now,
                                                     const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor reader = *cursor;
+    struct kafka_cursor rest = *cursor;
     struct kafka_request_header header;
 
-    if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
+    if (kafka_read_request_header(&rest, &header) != KAFKA_OK) {
         return NULL;
     }
     struct kafka_exchange *exchange = wmem_new0(connection->scope, struct kafka_exchange);
@@ -168,7 +168,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     exchange->correlation_id = header.correlation_id;
     exchange->request_frame = now->frame;
     exchange->request_time = now->time;
-    read_acks(exchange, &reader, &header);
+    read_acks(exchange, &rest, &header);
     exchange->is_first_of_version = track_version(connection, &header, now->frame);
     exchange->earlier = connection->last_request;
     connection->last_request = exchange;
@@ -197,7 +197,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
 void kafka_connection_complete_request(struct kafka_connection *connection, struct kafka_exchange *exchange,
                                        const struct kafka_frame_time *now, const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor reader = *cursor;
+    struct kafka_cursor rest = *cursor;
     struct kafka_request_header header;
 
     exchange->request_frame = now->frame;
@@ -208,11 +208,11 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
         connection->sending->is_whole = connection->sending->at.frame == now->frame;
         connection->sending = NULL;
     }
-    if (kafka_read_request_header(&reader, &header) != KAFKA_OK) {
+    if (kafka_read_request_header(&rest, &header) != KAFKA_OK) {
         return;
     }
     bool is_in_flight = exchange->expects_response && exchange->response_frame == 0;
-    read_acks(exchange, &reader, &header);
+    read_acks(exchange, &rest, &header);
     if (!exchange->expects_response) {
         if (is_in_flight) {
             kafka_in_flight_remove(&connection->in_flight, exchange);
@@ -252,10 +252,11 @@ const struct kafka_exchange *kafka_unfinished_request(const struct kafka_connect
 {
     const struct kafka_request_start *start = connection->sending;
 
-    return start != NULL && start->exchange == connection->last_request && start->exchange->response_frame == 0 &&
-                   connection->tcp->client->sent.end < start->end
-               ? start->exchange
-               : NULL;
+    if (start == NULL || start->exchange != connection->last_request || start->exchange->response_frame != 0) {
+        return NULL;
+    }
+    bool is_fully_sent = connection->tcp->client->sent.end >= start->end;
+    return is_fully_sent ? NULL : start->exchange;
 }
 
 struct kafka_exchange *kafka_connection_peek(const struct kafka_connection *connection, int32_t correlation_id)
@@ -271,10 +272,10 @@ bool kafka_connection_awaits_response(const struct kafka_connection *connection)
 void kafka_connection_begin_response(const struct kafka_connection *connection, const struct kafka_frame_time *now,
                                      const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor reader = *cursor;
+    struct kafka_cursor rest = *cursor;
     int32_t correlation_id;
 
-    if (kafka_read_int32(&reader, &correlation_id) != KAFKA_OK) {
+    if (kafka_read_int32(&rest, &correlation_id) != KAFKA_OK) {
         return;
     }
     struct kafka_exchange *exchange = kafka_connection_peek(connection, correlation_id);
@@ -308,7 +309,9 @@ void kafka_connection_add_response(struct kafka_connection *connection, uint32_t
     exchange->follows_gap =
         exchange->number != connection->last_answered + 1 || may_follow_lost_requests(connection, exchange);
     exchange->is_late = exchange->number < connection->last_answered;
-    exchange->is_consecutive = exchange->is_consecutive && !exchange->follows_gap;
+    if (exchange->follows_gap) {
+        exchange->is_consecutive = false;
+    }
     /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
     if (exchange->number > connection->last_answered) {
         connection->last_answered = exchange->number;

@@ -53,8 +53,9 @@ static void track_decrypted(const struct kafka_framed *framed)
     int64_t end = kafka_ranges_next_gap(&flow->captured, flow->segment_end);
 
     kafka_ranges_add(&flow->decoding.decoded, flow->tcp->all->scope, (struct kafka_tcp_span){flow->sent.start, end});
-    flow->decoding.awaited_frame =
-        flow->decoding.awaited.end > flow->decoding.awaited.start ? flow->decoding.awaited_frame : flow->last.frame;
+    if (flow->decoding.awaited.end <= flow->decoding.awaited.start) {
+        flow->decoding.awaited_frame = flow->last.frame;
+    }
     flow->decoding.awaited = framed->pdu == NULL ? framed->span : (struct kafka_tcp_span){0};
     flow->decoding.tls_record = (struct kafka_tcp_span){0};
     flow->tcp->is_decrypted = true;
@@ -69,8 +70,10 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
         flow->decoding.is_framed = true;
         /* The sides of a proxy handshake take turns, so reordered bytes come after it. */
         int64_t late = flow->has_preamble && flow->defects.late.count > 0 ? flow->defects.late.spans[0].start : 0;
-        flow->decoding.head_end =
-            MIN(late > 0 ? MIN(late, flow->decoding.head_end) : flow->decoding.head_end, framed->span.start);
+        if (late > 0) {
+            flow->decoding.head_end = MIN(flow->decoding.head_end, late);
+        }
+        flow->decoding.head_end = MIN(flow->decoding.head_end, framed->span.start);
     }
     flow->source->is_plaintext |= has_request;
     if (is_message && framed->is_complete) {
@@ -81,9 +84,9 @@ static void track_plaintext(const struct kafka_framed *framed, bool is_message)
         }
     } else if ((is_message || framed->pdu == NULL) && framed->span.end > flow->decoding.awaited.start) {
         bool is_same = flow->decoding.awaited.start == framed->span.start && flow->decoding.awaited_frame != 0;
-        flow->decoding.awaited_frame = is_same              ? flow->decoding.awaited_frame
-                                       : framed->is_certain ? flow->last.frame
-                                                            : 0;
+        if (!is_same) {
+            flow->decoding.awaited_frame = framed->is_certain ? flow->last.frame : 0;
+        }
         flow->decoding.awaited = framed->span;
         flow->decoding.lacks_reassembly = !framed->can_reassemble;
     }
@@ -270,7 +273,7 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
 
 /*
  * Counts the message that the flow is in the middle of, unless only the capture ended there. A consumer that exits
- * leaves a long poll behind, whose response starts after the close and has no reader.
+ * leaves a long poll behind, whose response starts after the close and is never read.
  */
 static void count_incomplete(const struct counter *counter, const struct kafka_tcp_flow *flow,
                              struct kafka_tcp_span sent)
@@ -280,9 +283,12 @@ static void count_incomplete(const struct counter *counter, const struct kafka_t
         flow != flow->tcp->client && closed.by_client && closed.effective_frame <= flow->decoding.awaited_frame;
     bool is_request = flow == flow->tcp->client && flow->tcp->connection != NULL &&
                       kafka_unfinished_request(flow->tcp->connection) != NULL;
+    bool is_mid_message = flow->decoding.awaited_frame != 0 || is_request;
 
-    if ((flow->decoding.awaited_frame != 0 || is_request) && closed.frame > counter->overlap_frame && !is_abandoned &&
-        !count_capture_errors(counter, flow, sent)) {
+    if (!is_mid_message || is_abandoned || closed.frame <= counter->overlap_frame) {
+        return;
+    }
+    if (!count_capture_errors(counter, flow, sent)) {
         add(counter, KAFKA_OMITTED_INCOMPLETE, 1);
     }
 }
@@ -323,9 +329,11 @@ static bool has_undecrypted_data(const struct kafka_tcp_flow *flow)
     /* TLS collects the rest of a message without calling the dissector. Small records can double its size. */
     int64_t awaited = flow->decoding.awaited.end - flow->decoding.awaited.start;
 
-    return rest.end - rest.start > MAX_TLS_OVERHEAD + 2 * awaited ||
-           (awaited == 0 && is_established && flow->decoding.tls_record.end != 0 &&
-            flow->decoding.tls_record.end <= rest.end);
+    if (rest.end - rest.start > MAX_TLS_OVERHEAD + 2 * awaited) {
+        return true;
+    }
+    bool has_whole_record = flow->decoding.tls_record.end != 0 && flow->decoding.tls_record.end <= rest.end;
+    return awaited == 0 && is_established && has_whole_record;
 }
 
 /* Counts the capture errors in a flow of a decrypted connection. Returns whether decryption stopped early. */
@@ -425,6 +433,55 @@ static bool may_be_kafka(const struct counter *counter, const struct kafka_tcp *
     return !is_foreign && !is_attempt && is_broker_port(counter, counter->port);
 }
 
+/* Returns whether the connection's payload has reached the dissector. */
+static bool is_readable(const struct kafka_tcp *tcp)
+{
+    return tcp->messages > 0 || tcp->is_decrypted || (tcp->has_request && tcp->connection != NULL);
+}
+
+/* Returns whether an ICMP error was returned for a connection to a broker's port. */
+static bool has_broker_icmp(const struct counter *counter, const struct kafka_tcp *tcp)
+{
+    return tcp->flows[0].icmp != NULL && is_broker_port(counter, counter->port);
+}
+
+static void count_readable(struct counter *counter, const struct kafka_tcp *tcp)
+{
+    struct kafka_coverage *total = counter->total;
+
+    total->has_proxy_headers |= tcp->has_proxy_header;
+    total->has_copies |= tcp->has_copy;
+    total->has_kafka |= tcp->has_request || has_broker_icmp(counter, tcp);
+    count_kafka(counter, tcp);
+}
+
+/* Counts a connection whose payload has not reached the dissector, under the reason for that. */
+static void count_unreadable(struct counter *counter, const struct kafka_tcp *tcp)
+{
+    const struct kafka_tcp_connections *all = counter->all;
+    const struct kafka_coverage_settings *settings = counter->settings;
+    struct kafka_coverage *total = counter->total;
+
+    if (tcp->has_copy) {
+        total->has_copies |= kafka_is_related_port(all, settings, counter->port) ||
+                             kafka_is_related_port(all, settings, tcp->translated.port);
+    }
+    /* A Decode As rule would not help with a port that is Kafka's already, or with a proxy's tunnel. */
+    bool is_hidden = tcp->has_request && !tcp->client->has_preamble && !is_broker_port(counter, counter->port);
+    bool has_copied_messages = tcp->client != NULL && tcp->client->leg.copy_messages > 0;
+
+    total->has_kafka |= is_hidden || has_broker_icmp(counter, tcp);
+    if (is_hidden) {
+        add(counter, KAFKA_OMITTED_OTHER_DISSECTOR, 1);
+    } else if (tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter->port)) {
+        add(counter, KAFKA_OMITTED_TLS_FAILED, 1);
+    } else if (tcp->has_tls_handshake || tcp->has_tls_data) {
+        count_encrypted(counter, tcp);
+    } else if (may_be_kafka(counter, tcp) || has_copied_messages) {
+        count_kafka(counter, tcp);
+    }
+}
+
 void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kafka_tcp_connections *all,
                           const struct kafka_coverage_settings *settings, struct kafka_coverage *total)
 {
@@ -439,31 +496,19 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
     total->truncated += tracked->truncated;
     total->has_exported_pdus |= tracked->has_exported_pdus;
     total->is_unsorted |= tracked->is_unsorted;
-    total->relay = tracked->relay.messages > total->relay.messages ? tracked->relay : total->relay;
+    if (tracked->relay.messages > total->relay.messages) {
+        total->relay = tracked->relay;
+    }
     total->tunnel_count = kafka_tunnel_list_unread(all, total->tunnel_ports);
     for (size_t i = 0; i < KAFKA_OMISSION_KINDS; i++) {
         total->omitted[i].count += tracked->omitted[i].count;
     }
     for (const struct kafka_tcp *tcp = all->newest; tcp != NULL; tcp = tcp->previous) {
-        bool is_readable = tcp->messages > 0 || tcp->is_decrypted || (tcp->has_request && tcp->connection != NULL);
         counter.port = server_port(&counter, tcp);
-        total->has_proxy_headers |= tcp->has_proxy_header && is_readable;
-        total->has_copies |= tcp->has_copy && (is_readable || kafka_is_related_port(all, settings, counter.port) ||
-                                               kafka_is_related_port(all, settings, tcp->translated.port));
-        /* A Decode As rule would not help with a port that is Kafka's already, or with a proxy's tunnel. */
-        bool is_hidden =
-            !is_readable && tcp->has_request && !tcp->client->has_preamble && !is_broker_port(&counter, counter.port);
-        total->has_kafka |= is_hidden || (is_readable && tcp->has_request) ||
-                            (tcp->flows[0].icmp != NULL && is_broker_port(&counter, counter.port));
-        if (is_hidden) {
-            add(&counter, KAFKA_OMITTED_OTHER_DISSECTOR, 1);
-        } else if (!is_readable && tcp->tls_failure != NULL && kafka_is_related_port(all, settings, counter.port)) {
-            add(&counter, KAFKA_OMITTED_TLS_FAILED, 1);
-        } else if (!is_readable && (tcp->has_tls_handshake || tcp->has_tls_data)) {
-            count_encrypted(&counter, tcp);
-        } else if (is_readable || may_be_kafka(&counter, tcp) ||
-                   (tcp->client != NULL && tcp->client->leg.copy_messages > 0)) {
-            count_kafka(&counter, tcp);
+        if (is_readable(tcp)) {
+            count_readable(&counter, tcp);
+        } else {
+            count_unreadable(&counter, tcp);
         }
     }
 }

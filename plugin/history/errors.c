@@ -87,12 +87,20 @@ static enum kafka_meaning resource_meaning(const struct kafka_leaf *type)
 /* Resolves the meanings that depend on a type field. */
 static enum kafka_meaning specific_meaning(const struct walk *walk, enum kafka_meaning meaning)
 {
-    if (meaning == KAFKA_MEANING_COORDINATOR_KEY && walk->state != NULL) {
-        return walk->state->coordinator_type == KAFKA_COORDINATOR_GROUP         ? KAFKA_MEANING_GROUP_ID
-               : walk->state->coordinator_type == KAFKA_COORDINATOR_TRANSACTION ? KAFKA_MEANING_TRANSACTIONAL_ID
-                                                                                : meaning;
+    if (meaning == KAFKA_MEANING_RESOURCE_NAME) {
+        return walk->resource_meaning;
     }
-    return meaning == KAFKA_MEANING_RESOURCE_NAME ? walk->resource_meaning : meaning;
+    if (meaning != KAFKA_MEANING_COORDINATOR_KEY || walk->state == NULL) {
+        return meaning;
+    }
+    switch (walk->state->coordinator_type) {
+    case KAFKA_COORDINATOR_GROUP:
+        return KAFKA_MEANING_GROUP_ID;
+    case KAFKA_COORDINATOR_TRANSACTION:
+        return KAFKA_MEANING_TRANSACTIONAL_ID;
+    default:
+        return meaning;
+    }
 }
 
 static void on_name(struct walk *walk, const struct kafka_leaf *leaf)
@@ -159,7 +167,9 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
     if (meaning == KAFKA_MEANING_ERROR_CODE && level->code_count < MAX_CODES) {
         level->fields[level->code_count] = leaf->field;
         level->codes[level->code_count++] = (int16_t)leaf->integer;
-        level->has_failed = level->has_failed || level->codes[0] != 0;
+        if (level->codes[0] != 0) {
+            level->has_failed = true;
+        }
     } else if (meaning == KAFKA_MEANING_PARTITION) {
         level->subject.ref.partition = (int32_t)leaf->integer;
     } else if (meaning == KAFKA_MEANING_RESOURCE_TYPE || meaning == KAFKA_MEANING_CONFIG_RESOURCE_TYPE) {

@@ -89,10 +89,14 @@ void kafka_order_find_response(struct kafka_history *history, struct kafka_conne
 const struct kafka_exchange *kafka_order_find_reaction(const struct kafka_connection *connection,
                                                        const struct kafka_exchange *answered)
 {
-    const struct kafka_tcp_flow *broker = connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client) : NULL;
-    const struct kafka_exchange *each =
-        broker != NULL && broker->segment_end <= broker->answered ? connection->last_request : NULL;
-
+    if (connection->tcp == NULL) {
+        return NULL;
+    }
+    const struct kafka_tcp_flow *broker = kafka_tcp_peer(connection->tcp->client);
+    if (broker->segment_end > broker->answered) {
+        return NULL;
+    }
+    const struct kafka_exchange *each = connection->last_request;
     for (unsigned i = 0; each != NULL && i < KAFKA_IN_FLIGHT_SLOTS; i++, each = each->earlier) {
         if (each->earlier == answered) {
             return each->follows_response ? each : NULL;

@@ -79,7 +79,9 @@ static struct kafka_relay_route *get_route(struct kafka_relay *relay, const stru
     for (struct kafka_relay_route *route = relay->routes; route < relay->routes + G_N_ELEMENTS(relay->routes);
          route++) {
         if (route->messages == 0) {
-            unused = unused != NULL ? unused : route;
+            if (unused == NULL) {
+                unused = route;
+            }
         } else if (kafka_addresses_equal(&route->source, &inner->client_endpoint) &&
                    kafka_endpoints_equal(&route->broker, &inner->broker.endpoint)) {
             return route;

@@ -83,8 +83,10 @@ struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct 
     walk(&search, body);
     search.wants_passwords = search.is_inner = false;
     walk(&search, body);
-    return search.found.count > 0 || search.found.has_more ? wmem_memdup(scope, &search.found, sizeof search.found)
-                                                           : NULL;
+    if (search.found.count == 0 && !search.found.has_more) {
+        return NULL;
+    }
+    return wmem_memdup(scope, &search.found, sizeof search.found);
 }
 
 bool kafka_may_have_unknown_secrets(const struct kafka_exchange *exchange)

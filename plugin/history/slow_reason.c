@@ -83,6 +83,15 @@ static void append_throttled(wmem_strbuf_t *text, const struct kafka_times *time
     }
 }
 
+/* Names the processing time, along with what the capture cannot separate from it. */
+static const char *processing_text(const struct kafka_times *times)
+{
+    if (times->has_slow_ack) {
+        return "broker or network";
+    }
+    return times->includes_replication ? "processing or replication" : "broker processing";
+}
+
 const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times *times, const nstime_t *elapsed,
                                uint32_t frame)
 {
@@ -101,7 +110,9 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
     wmem_strbuf_t *text = wmem_strbuf_new(scope, NULL);
 
     for (enum part part = PART_QUEUED; part < PART_COUNT; part++) {
-        largest = parts[part] > parts[largest] ? part : largest;
+        if (parts[part] > parts[largest]) {
+            largest = part;
+        }
     }
     char duration[KAFKA_DURATION_SIZE];
     wmem_strbuf_append_printf(text, "%s ", kafka_format_duration(duration, parts[largest] / 1000));
@@ -116,9 +127,7 @@ const char *kafka_times_reason(wmem_allocator_t *scope, const struct kafka_times
         wmem_strbuf_append(text, "unexplained");
         break;
     case PART_PROCESSING:
-        wmem_strbuf_append(text, times->has_slow_ack           ? "broker or network"
-                                 : times->includes_replication ? "processing or replication"
-                                                               : "broker processing");
+        wmem_strbuf_append(text, processing_text(times));
         break;
     case PART_FOLLOWERS:
         wmem_strbuf_append(text, kafka_cause_text(scope, &times->replication, frame != 0));

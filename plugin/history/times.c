@@ -243,7 +243,7 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
     if (total <= 0) {
         return times;
     }
-    remaining.end = remaining.end > 0 ? remaining.end : 0;
+    remaining.end = MAX(remaining.end, 0);
     times.transfer = total - remaining.end;
     struct interval transfer = {.end = times.transfer};
     times.zero_window = consume_until(&transfer, response->arrival.zero_window);
@@ -376,18 +376,23 @@ void kafka_times_track_response(wmem_allocator_t *scope, struct kafka_exchange *
         track_delay(scope, previous, &computed,
                     (struct kafka_period){exchange->request_time, response->arrival.last.time});
     }
-    *previous = (struct kafka_last_response){
+    struct kafka_last_response last = {
         .frame = response->arrival.last.frame,
-        .request_frame = exchange != NULL ? exchange->request_frame : 0,
-        .api_key = (int16_t)(exchange != NULL ? exchange->api_key : -1),
-        .throttling = exchange != NULL ? computed.throttling : response->throttling,
         .throttle_time = response->throttle_time,
         .first = response->arrival.first,
         .last = response->arrival.last.time,
-        .unmatched_end = exchange != NULL
-                             ? previous->unmatched_end
-                             : kafka_time_add(response->arrival.last.time, ms_to_ns(response->throttle_time)),
         .cause = previous->cause,
         .delays = previous->delays,
     };
+    if (exchange != NULL) {
+        last.request_frame = exchange->request_frame;
+        last.api_key = exchange->api_key;
+        last.throttling = computed.throttling;
+        last.unmatched_end = previous->unmatched_end;
+    } else {
+        last.api_key = -1;
+        last.throttling = response->throttling;
+        last.unmatched_end = kafka_time_add(response->arrival.last.time, ms_to_ns(response->throttle_time));
+    }
+    *previous = last;
 }

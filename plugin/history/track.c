@@ -312,16 +312,25 @@ static void track_context(const struct kafka_decoded *message)
     }
 }
 
+/* Returns the first topic that a request names, or NULL. The topics of a Metadata request do not count. */
+static const struct kafka_topic *first_topic(const struct kafka_decoded *request, const struct kafka_contents *contents)
+{
+    if (contents->item_count > 0) {
+        return contents->items[0].partition->topic;
+    }
+    if (request->info.api_key == KAFKA_API_METADATA) {
+        return NULL;
+    }
+    return kafka_topic_intern(request->history->model->topics, &contents->first_topic);
+}
+
 static void track_request(const struct kafka_decoded *request)
 {
     const struct kafka_contents *contents = kafka_contents(request);
+    bool is_timeout_known = contents->timeout > 0 || contents->result == KAFKA_WALK_COMPLETE;
 
-    request->exchange->timeout_ms =
-        contents->timeout > 0 || contents->result == KAFKA_WALK_COMPLETE ? contents->timeout : -1;
-    request->exchange->topic = contents->item_count > 0 ? contents->items[0].partition->topic
-                               : request->info.api_key != KAFKA_API_METADATA
-                                   ? kafka_topic_intern(request->history->model->topics, &contents->first_topic)
-                                   : NULL;
+    request->exchange->timeout_ms = is_timeout_known ? contents->timeout : -1;
+    request->exchange->topic = first_topic(request, contents);
     if (contents->rack.length > 0 && request->exchange->is_first_of_version) {
         request->sender->client->rack = kafka_model_intern(request->history->model, contents->rack);
     }
@@ -517,9 +526,11 @@ static void assume_throttling(struct kafka_response_timing *response, const stru
         is_flexible &= kafka_versions_has(api->response->flexible, version);
         response->throttle_time = MAX(response->throttle_time, time);
     }
-    response->throttling = !is_certain   ? KAFKA_THROTTLING_UNKNOWN
-                           : is_flexible ? KAFKA_THROTTLING_MUTES
-                                         : response->throttling;
+    if (!is_certain) {
+        response->throttling = KAFKA_THROTTLING_UNKNOWN;
+    } else if (is_flexible) {
+        response->throttling = KAFKA_THROTTLING_MUTES;
+    }
 }
 
 /* Computes the response time breakdown. `api` is NULL for an unmatched response. */
@@ -585,9 +596,13 @@ static void track_usage(const struct kafka_decoded *response)
         usage.use = is_served ? KAFKA_USE_READ : KAFKA_USE_LEADERS;
         kafka_usage_add(&response->sender->group->usages, &usage);
     }
-    usage.use = api_key == KAFKA_API_METADATA  ? KAFKA_USE_LEADERS
-                : api_key == KAFKA_API_PRODUCE ? KAFKA_USE_WRITE
-                                               : KAFKA_USE_READ;
+    if (api_key == KAFKA_API_METADATA) {
+        usage.use = KAFKA_USE_LEADERS;
+    } else if (api_key == KAFKA_API_PRODUCE) {
+        usage.use = KAFKA_USE_WRITE;
+    } else {
+        usage.use = KAFKA_USE_READ;
+    }
     KAFKA_FOR_EACH_ITEM (item, response) {
         bool has_state = is_commit || api_key == KAFKA_API_METADATA || item->has_records || item->offset >= 0;
         if (has_state && item->error == 0 && item->partition->topic != NULL && item->partition->topic != previous) {

@@ -34,7 +34,9 @@ static void add_evidence(const struct kafka_decoded *response, enum kafka_broker
                        peer->known.rule < KAFKA_RULE_PORT && peer->known.rule != KAFKA_RULE_SERVER_NAME;
 
     if (node.id >= 0 && age >= -FRESH_AGE && age <= MAX_AGE) {
-        node.id = contradicts && age > FRESH_AGE ? -1 : node.id;
+        if (contradicts && age > FRESH_AGE) {
+            node.id = -1;
+        }
         kafka_peer_add_evidence(response->history->model, peer, rule, node, response->info.at.frame);
     }
 }
@@ -60,7 +62,9 @@ static const struct kafka_leadership *find_leadership(const struct kafka_decoded
         const struct kafka_leadership *each = i % 2 == 0 ? forms.all[i / 2]->leadership : forms.all[i / 2]->elsewhere;
         if (each != NULL && !kafka_clusters_differ(each->cluster, own)) {
             label = kafka_clusters_join(label, each->cluster);
-            latest = latest == NULL || each->frame > latest->frame ? each : latest;
+            if (latest == NULL || each->frame > latest->frame) {
+                latest = each;
+            }
         }
     }
     /* A client that started before the capture may use the same topic name in a cluster whose Metadata is missing. */
@@ -72,15 +76,30 @@ static const struct kafka_leadership *find_leadership(const struct kafka_decoded
 static bool may_be_former_leader(const struct kafka_decoded *response, const struct kafka_leadership *known)
 {
     const struct kafka_exchange *request = response->exchange;
-    bool is_change = known->leader_frame != 0 || known->logged.frame != 0;
-    bool is_older = response->connection->first_frame < known->named.frame;
+
+    if (request->request_frame < known->named.frame) {
+        return true;
+    }
+    /* A connection that was opened after the leader was named is taken to lead to it. */
+    if (response->connection->first_frame >= known->named.frame) {
+        return false;
+    }
     /* From version 11, it keeps serving Fetch as a follower (KIP-392), unless the request has an old epoch (KIP-320).
      */
-    bool is_unfenced =
-        request->api_key == KAFKA_API_FETCH && request->api_version >= 11 && !response->connection->broker.has_epochs;
+    if (request->api_key == KAFKA_API_FETCH && request->api_version >= 11 && !response->connection->broker.has_epochs) {
+        return true;
+    }
+    bool may_have_changed = known->leader_frame != 0 || known->logged.frame != 0;
+    return may_have_changed && kafka_time_between(&known->named.time, &request->request_time) < FRESH_AGE;
+}
 
-    return request->request_frame < known->named.frame || (is_older && is_unfenced) ||
-           (is_older && is_change && kafka_time_between(&known->named.time, &request->request_time) < FRESH_AGE);
+/* Returns whether the leader was reported again after `checked_frame`, and has not changed. 0 means never checked. */
+static bool is_reconfirmed(const struct kafka_leadership *known, uint32_t checked_frame)
+{
+    if (known->frame <= checked_frame) {
+        return false;
+    }
+    return checked_frame == 0 || known->leader_frame < checked_frame;
 }
 
 /* Only the first success after each report of a leader counts, because that is when the report is freshest. */
@@ -101,12 +120,16 @@ static void track_leader(const struct kafka_decoded *response, enum kafka_broker
             kafka_peer_set_cluster(response->history->model, peer, partition->leadership->cluster);
         }
         const struct kafka_leadership *known = find_leadership(response, partition);
-        if (known != NULL && !known->is_disputed && known->frame > checked &&
-            (checked == 0 || known->leader_frame < checked) && !may_be_former_leader(response, known)) {
+        if (known == NULL || known->is_disputed) {
+            continue;
+        }
+        if (is_reconfirmed(known, checked) && !may_be_former_leader(response, known)) {
             add_evidence(response, rule, (struct kafka_broker_id){known->cluster, known->leader}, &known->confirmed);
         }
     }
-    peer->checked_frame = peer->rule == rule ? response->info.at.frame : peer->checked_frame;
+    if (peer->rule == rule) {
+        peer->checked_frame = response->info.at.frame;
+    }
 }
 
 static void track_coordinator(const struct kafka_decoded *response)
@@ -260,11 +283,17 @@ bool kafka_is_presumed_broker(const struct kafka_history *history, const struct 
     if (tcp->client == flow) {
         return false;
     }
-    return (tcp->client != NULL && (tcp->messages > 0 || tcp->has_request)) ||
-           kafka_brokers_is_known(history->model->brokers, &flow->sender) ||
-           kafka_is_related_port(history->tcp, &settings, flow->sender.port) ||
-           (kafka_is_conventional_port(flow->sender.port) &&
-            (tcp->talker == NULL || tcp->has_tls_handshake || tcp->has_tls_data));
+    bool carries_kafka = tcp->messages > 0 || tcp->has_request;
+    if (tcp->client != NULL && carries_kafka) {
+        return true;
+    }
+    if (kafka_brokers_is_known(history->model->brokers, &flow->sender) ||
+        kafka_is_related_port(history->tcp, &settings, flow->sender.port)) {
+        return true;
+    }
+    /* A conventional port suffices only if no payload could have shown the protocol. */
+    bool has_no_plaintext = tcp->talker == NULL || tcp->has_tls_handshake || tcp->has_tls_data;
+    return has_no_plaintext && kafka_is_conventional_port(flow->sender.port);
 }
 
 void kafka_track_server_name(const struct kafka_history *history, struct kafka_tcp *tcp)

@@ -72,7 +72,9 @@ void kafka_blocked_track_partition(const struct kafka_decoded *message, const st
     if (!is_blocked) {
         return;
     }
-    block = block != NULL ? block : begin_block(message, partition);
+    if (block == NULL) {
+        block = begin_block(message, partition);
+    }
     block->progress = *progress;
     block->last = message->info.at;
     if (!block->is_queued) {

@@ -23,8 +23,10 @@ static const nstime_t *due_since(const struct kafka_fetcher *fetcher)
     /* A follower that closes the connection long after its request has given up on the leader. */
     const struct kafka_tcp_flow *flow = connection->tcp->client;
     const struct kafka_frame_time *closed = flow->fin.frame != 0 ? &flow->fin : &flow->rst;
-    return closed->frame != 0 && kafka_time_between(&fetcher->request.time, &closed->time) < MIN_STALL ? &closed->time
-                                                                                                       : NULL;
+    if (closed->frame == 0 || kafka_time_between(&fetcher->request.time, &closed->time) >= MIN_STALL) {
+        return NULL;
+    }
+    return &closed->time;
 }
 
 static struct kafka_stall latest_stall(const struct kafka_fetcher *fetcher, const nstime_t *now)

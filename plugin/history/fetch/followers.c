@@ -101,8 +101,9 @@ static const struct position *find_position_after(const struct kafka_follower *f
         }
         found = position;
     }
-    *is_uncertain =
-        *is_uncertain || follower->count > MAX_POSITIONS || (found != NULL && found->at.frame < request_frame);
+    if (follower->count > MAX_POSITIONS || (found != NULL && found->at.frame < request_frame)) {
+        *is_uncertain = true;
+    }
     return found;
 }
 

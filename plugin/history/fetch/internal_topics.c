@@ -87,7 +87,9 @@ static void on_change_leaf(void *context, const struct kafka_leaf *leaf)
         change->field = leaf->field;
         change->value = (int32_t)leaf->integer;
     } else if (leaf->field->meaning == KAFKA_MEANING_IN_SYNC_REPLICA && leaf->index >= 0) {
-        change->isr_offset = leaf->index == 0 ? leaf->offset : change->isr_offset;
+        if (leaf->index == 0) {
+            change->isr_offset = leaf->offset;
+        }
         change->isr_size = (uint32_t)leaf->index + 1;
     }
 }
@@ -140,7 +142,9 @@ static const struct log_range *extend_range(struct kafka_internal_log *log, cons
     if (record->offset < seen->next) {
         return NULL;
     }
-    seen->start = record->offset > seen->next ? record->offset : seen->start;
+    if (record->offset > seen->next) {
+        seen->start = record->offset;
+    }
     seen->next = kafka_add64(record->offset, 1);
     return seen;
 }

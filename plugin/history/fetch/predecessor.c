@@ -92,7 +92,9 @@ const struct kafka_group_position *kafka_find_renamed(const struct kafka_jump *s
         if (each->client == NULL || each->client->id != start->client->id || !precedes(each, start)) {
             continue;
         }
-        newest = newest != NULL ? newest : each;
+        if (newest == NULL) {
+            newest = each;
+        }
         /* The groups in between may have crashed before their first commit. */
         if (each->group->has_offsets) {
             return newest;

@@ -9,7 +9,7 @@
  * These take the first fetch of a new group (KAFKA_JUMP_FIRST_START), and return the old group or NULL.
  *
  * kafka_find_renamed() finds the group that the same application had used before. kafka_find_replaced() finds the last
- * other reader, if it stopped at about that time. It may belong to another application.
+ * other group, if it stopped at about that time. It may belong to another application.
  */
 const struct kafka_group_position *kafka_find_renamed(const struct kafka_jump *start);
 const struct kafka_group_position *kafka_find_replaced(const struct kafka_jump *start);

@@ -72,8 +72,9 @@ static int64_t scan_records(struct response *response, const struct kafka_item *
     int64_t position = end < 0 && is_readable ? fetch_offset : end;
     response->has_unreadable |= !is_readable;
     response->has_more_data |= position >= 0 && position < readable_end(response, item);
-    response->has_new_partition =
-        response->has_new_partition || (end >= 0 && is_new_partition(response, item->partition));
+    if (!response->has_new_partition && end >= 0) {
+        response->has_new_partition = is_new_partition(response, item->partition);
+    }
     return is_readable ? position : -1;
 }
 

@@ -357,17 +357,23 @@ static struct kafka_session_snapshot *update_session(struct kafka_connection_ses
     snapshot->previous_frame = session->last_frame;
     if (kafka_session_is_incremental(request->epoch) && session->last_frame != 0) {
         snapshot->expected_epoch = kafka_session_next_epoch(session->last_epoch);
-        session->is_incomplete = session->is_incomplete || snapshot->expected_epoch != request->epoch;
-        session->gap_at = snapshot->expected_epoch != request->epoch ? session->clock : session->gap_at;
+        if (snapshot->expected_epoch != request->epoch) {
+            session->is_incomplete = true;
+            session->gap_at = session->clock;
+        }
         /* The epochs in between may be in bytes that have not been captured yet. */
         if (request->message->connection->lost_frame > session->last_frame) {
             snapshot->expected_epoch = 0;
         }
     }
     if (request->message->info.api_key != KAFKA_API_SHARE_ACKNOWLEDGE && !is_last) {
-        session->gap_at = request->is_truncated ? session->clock : session->gap_at;
+        if (request->is_truncated) {
+            session->gap_at = session->clock;
+        }
         apply_changes(session, request);
-        session->is_incomplete = session->is_incomplete || request->is_truncated;
+        if (request->is_truncated) {
+            session->is_incomplete = true;
+        }
     }
     /* After a gap, a closed session is kept for the requests that the closing one may have overtaken. */
     if (!is_last) {
@@ -423,8 +429,8 @@ struct kafka_fetch_request kafka_sessions_track_request(const struct kafka_decod
     }
     /* A request that later ones have overtaken must not undo their changes. */
     bool is_overtaken = connection->sessions != NULL && message->exchange->number < connection->sessions->last->number;
-    if (!is_overtaken && fetch->has_epoch &&
-        (request.is_share || request.id != 0 || request.epoch == KAFKA_SESSION_EPOCH_INITIAL)) {
+    bool uses_session = request.is_share || request.id != 0 || request.epoch == KAFKA_SESSION_EPOCH_INITIAL;
+    if (fetch->has_epoch && uses_session && !is_overtaken) {
         if (connection->sessions == NULL) {
             connection->sessions = new_connection(request.sessions->scope);
             connection->sessions->last = message->exchange;
@@ -444,7 +450,9 @@ bool kafka_sessions_track_response(struct kafka_sessions *sessions, struct kafka
     struct kafka_session *session = snapshot->session;
 
     session->answered_at = snapshot->clock;
-    connection->opening = connection->opening != session ? connection->opening : NULL;
+    if (connection->opening == session) {
+        connection->opening = NULL;
+    }
     if (snapshot->is_opening && error == 0 && (session->is_share || session_id != 0)) {
         snapshot->is_open = true;
         if (!session->is_share) {
@@ -555,7 +563,7 @@ const struct kafka_session_partitions *kafka_session_list(const struct kafka_ses
     struct kafka_session *session = snapshot->session;
     struct kafka_session_partitions *cached = &session->cached;
 
-    limit = limit < snapshot->partition_count ? limit : snapshot->partition_count;
+    limit = MIN(limit, snapshot->partition_count);
     if (session->cached_at == snapshot->changed_at && session->cached_limit == limit) {
         return cached;
     }

@@ -52,8 +52,8 @@ struct range {
 };
 
 /* A client's ranges for one partition index. */
-struct reader {
-    struct reader_key {
+struct consumer {
+    struct consumer_key {
         const struct kafka_client *client;
         intptr_t partition;
     } key;
@@ -62,8 +62,8 @@ struct reader {
 };
 
 struct kafka_topic_inference {
-    wmem_map_t *nodes;   /* struct kafka_topic → struct node */
-    wmem_map_t *readers; /* struct reader_key → struct reader */
+    wmem_map_t *nodes;     /* struct kafka_topic → struct node */
+    wmem_map_t *consumers; /* struct consumer_key → struct consumer */
 
     struct batch_slot {
         struct fingerprint fingerprint;
@@ -71,14 +71,14 @@ struct kafka_topic_inference {
     } batches[BATCH_SLOTS];
 };
 
-static unsigned hash_reader(const void *key)
+static unsigned hash_consumer(const void *key)
 {
-    return kafka_hash(key, sizeof(struct reader_key));
+    return kafka_hash(key, sizeof(struct consumer_key));
 }
 
-static gboolean readers_equal(const void *a, const void *b)
+static gboolean consumers_equal(const void *a, const void *b)
 {
-    return memcmp(a, b, sizeof(struct reader_key)) == 0;
+    return memcmp(a, b, sizeof(struct consumer_key)) == 0;
 }
 
 static struct kafka_topic_inference *ensure_state(struct kafka_history *history)
@@ -86,7 +86,7 @@ static struct kafka_topic_inference *ensure_state(struct kafka_history *history)
     if (history->topic_inference == NULL) {
         history->topic_inference = wmem_new0(history->scope, struct kafka_topic_inference);
         history->topic_inference->nodes = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
-        history->topic_inference->readers = wmem_map_new(history->scope, hash_reader, readers_equal);
+        history->topic_inference->consumers = wmem_map_new(history->scope, hash_consumer, consumers_equal);
     }
     return history->topic_inference;
 }
@@ -178,27 +178,27 @@ static void match_batch(const struct kafka_decoded *message, struct node *node, 
     }
 }
 
-static void extend_range(const struct kafka_history *history, struct reader_key key, struct node *node,
+static void extend_range(const struct kafka_history *history, struct consumer_key key, struct node *node,
                          const struct kafka_batch *batch)
 {
-    struct reader *reader = wmem_map_lookup(history->topic_inference->readers, &key);
+    struct consumer *consumer = wmem_map_lookup(history->topic_inference->consumers, &key);
 
-    if (reader == NULL) {
-        reader = wmem_memdup(history->scope, &(struct reader){.key = key}, sizeof *reader);
-        wmem_map_insert(history->topic_inference->readers, &reader->key, reader);
+    if (consumer == NULL) {
+        consumer = wmem_memdup(history->scope, &(struct consumer){.key = key}, sizeof *consumer);
+        wmem_map_insert(history->topic_inference->consumers, &consumer->key, consumer);
     }
-    struct range *range = reader->ranges;
+    struct range *range = consumer->ranges;
     while (range != NULL && range->node != node) {
         range = range->next;
     }
     if (range == NULL) {
-        if (reader->range_count > MAX_RANGES) {
+        if (consumer->range_count > MAX_RANGES) {
             return;
         }
-        range =
-            wmem_memdup(history->scope, &(struct range){node, INT64_MAX, -1, -1, NULL, reader->ranges}, sizeof *range);
-        reader->ranges = range;
-        reader->range_count++;
+        range = wmem_memdup(history->scope, &(struct range){node, INT64_MAX, -1, -1, NULL, consumer->ranges},
+                            sizeof *range);
+        consumer->ranges = range;
+        consumer->range_count++;
     }
     int64_t end = kafka_add64(kafka_batch_last_offset(batch), 1);
     range->first = MIN(range->first, batch->base_offset);
@@ -232,7 +232,9 @@ static void match_contents(const struct kafka_decoded *message, struct node *nod
     } else {
         (void)kafka_parser_read(&parser, entry, message->info.body.cursor.data, NULL, on_record, node);
     }
-    node->internal = node->is_ordinary ? NULL : node->internal;
+    if (node->is_ordinary) {
+        node->internal = NULL;
+    }
     if (node->internal != previous) {
         node->internal_frame = message->info.at.frame;
         kafka_topics_infer_name(message->history->model->topics, node->topic, NULL, 0);
@@ -248,8 +250,8 @@ void kafka_topic_inference_track_entry(const struct kafka_decoded *message, cons
     }
     struct node *node = ensure_node(message->history, partition->topic);
     bool is_consumer = !message->info.is_request && !message->connection->is_replication;
-    const struct reader_key key = {is_consumer ? kafka_client_if_distinct(message->sender->client) : NULL,
-                                   partition->index};
+    const struct consumer_key key = {is_consumer ? kafka_client_if_distinct(message->sender->client) : NULL,
+                                     partition->index};
 
     if (partition->topic->ref.is_id && !node->is_ordinary && !message->info.is_request &&
         !kafka_entry_is_control(entry)) {
@@ -263,12 +265,12 @@ void kafka_topic_inference_track_entry(const struct kafka_decoded *message, cons
 
 static void match_commit(const struct kafka_decoded *message, const struct kafka_item *commit)
 {
-    const struct reader_key key = {kafka_client_if_distinct(message->sender->client), commit->partition->index};
-    const struct reader *reader = wmem_map_lookup(message->history->topic_inference->readers, &key);
+    const struct consumer_key key = {kafka_client_if_distinct(message->sender->client), commit->partition->index};
+    const struct consumer *consumer = wmem_map_lookup(message->history->topic_inference->consumers, &key);
     struct node *node = ensure_node(message->history, commit->partition->topic);
 
-    for (struct range *range = reader != NULL ? reader->ranges : NULL; range != NULL; range = range->next) {
-        if (commit->offset > range->end || reader->range_count > MAX_RANGES) {
+    for (struct range *range = consumer != NULL ? consumer->ranges : NULL; range != NULL; range = range->next) {
+        if (commit->offset > range->end || consumer->range_count > MAX_RANGES) {
             /* A client does not commit records that it has not received. */
             range->excluded = node;
             if (range->node->pairing[PAIRING_OFFSETS].partner == node) {

@@ -28,9 +28,13 @@ static const struct kafka_classic_protocol *update_group(wmem_map_t *groups, wme
     const struct kafka_classic_protocol *known = wmem_map_lookup(groups, group_id);
 
     if (known != NULL) {
-        type = type != NULL ? type : known->type;
+        if (type == NULL) {
+            type = known->type;
+        }
         /* The protocol name carries over only if the type is unchanged. */
-        name = name == NULL && strings_equal(type, known->type) ? known->name : name;
+        if (name == NULL && strings_equal(type, known->type)) {
+            name = known->name;
+        }
     }
     if (known != NULL && strings_equal(type, known->type) && strings_equal(name, known->name)) {
         return known;
@@ -57,7 +61,9 @@ void kafka_groups_track(wmem_map_t **groups, wmem_allocator_t *scope, const stru
     if (*state == NULL) {
         return;
     }
-    (*state)->waits = (*state)->waits && key_fields.error == 0;
+    if (key_fields.error != 0) {
+        (*state)->waits = false;
+    }
     if (*groups == NULL) {
         *groups = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     }

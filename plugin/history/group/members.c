@@ -143,8 +143,9 @@ static void reject_next(const struct walk_context *ctx)
 {
     if (ctx->next_event < ctx->count) {
         struct kafka_member_event *event = ctx->events[ctx->next_event];
-        event->is_rejected = event->is_rejected || span_equals(ctx, &ctx->member, event->member) ||
-                             span_equals(ctx, &ctx->instance, event->instance);
+        if (span_equals(ctx, &ctx->member, event->member) || span_equals(ctx, &ctx->instance, event->instance)) {
+            event->is_rejected = true;
+        }
     }
 }
 
@@ -204,7 +205,9 @@ struct kafka_member_event *kafka_members_track(const struct kafka_decoded *reque
     /* Heartbeat-based protocols join with epoch 0 and leave with a negative epoch. */
     ctx.epoch = is_heartbeat ? 1 : 0;
     walk_body(&ctx, on_request_leaf);
-    ctx.is_leave = ctx.is_leave || ctx.epoch < 0;
+    if (ctx.epoch < 0) {
+        ctx.is_leave = true;
+    }
     return ctx.epoch <= 0 ? add_event(&ctx) : NULL;
 }
 

@@ -90,7 +90,9 @@ static void activate(struct kafka_member *member, const struct kafka_frame_time 
     group->peak_assigned = MAX(group->peak_assigned, group->assigned);
     drop_expired(group, now);
     member->group_size = group->active.length;
-    member->last_assignment = member->assignment != NULL ? member->assignment : member->last_assignment;
+    if (member->assignment != NULL) {
+        member->last_assignment = member->assignment;
+    }
 }
 
 /* Keeps the earliest join or leave since the group was stable. */
@@ -240,10 +242,21 @@ static void carry_assignment(struct kafka_member *member, struct kafka_membershi
 {
     if (now->assignment != NULL) {
         member->carried = 0;
-    } else if (now->is_complete && (now->generation >= 0 || now->generation == KAFKA_EPOCH_STATIC_LEAVE) &&
-               (kafka_list_count(member->assignment) <= MAX_CARRIED || member->carried++ < MAX_CARRIED)) {
-        now->assignment = member->assignment;
+        return;
     }
+    /* A static member keeps its partitions while it is away. */
+    bool keeps_assignment = now->generation >= 0 || now->generation == KAFKA_EPOCH_STATIC_LEAVE;
+    if (!now->is_complete || !keeps_assignment) {
+        return;
+    }
+    if (kafka_list_count(member->assignment) > MAX_CARRIED) {
+        bool is_exhausted = member->carried >= MAX_CARRIED;
+        member->carried++;
+        if (is_exhausted) {
+            return;
+        }
+    }
+    now->assignment = member->assignment;
 }
 
 /* Stores a new generation or assignment. Returns whether the generation is new. */
@@ -319,7 +332,9 @@ static void track_unseen(const struct kafka_decoded *response, const struct kafk
         is_seen = is_whole && !group->has_unseen_members && member->generation <= group->stable_epoch + 2;
         group->has_unseen_members = !is_whole;
     }
-    group->unseen_frame = is_seen || member->is_resuming ? group->unseen_frame : response->info.at.frame;
+    if (!is_seen && !member->is_resuming) {
+        group->unseen_frame = response->info.at.frame;
+    }
 }
 
 static void track_acceptance(const struct kafka_decoded *message, struct kafka_member *member,
@@ -385,7 +400,9 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
 static void track_rejection(const struct kafka_decoded *message, struct kafka_member *member, int16_t error)
 {
     if (error == KAFKA_ERROR_REBALANCE_IN_PROGRESS) {
-        member->notified = member->notified.frame != 0 ? member->notified : message->info.at;
+        if (member->notified.frame == 0) {
+            member->notified = message->info.at;
+        }
         track_notification(member->group, &message->info.at);
         if (message->info.api_key == KAFKA_API_HEARTBEAT && !member->is_gone) {
             activate(member, &message->info.at); /* The heartbeat still renews the session. */
@@ -433,7 +450,9 @@ static void track_member(const struct kafka_decoded *message)
         now.member.length > 0 ? kafka_member_intern(history->model, sender->group, now.member) : sender->member;
     struct kafka_member anonymous = {.group = sender->group};
 
-    member = member != NULL ? member : &anonymous;
+    if (member == NULL) {
+        member = &anonymous;
+    }
     member->client = sender->client;
     member->is_classic = group_type(message->info.api_key) == KAFKA_GROUP_CLASSIC;
     if (state->member_event != NULL && !state->member_event->is_leave) {

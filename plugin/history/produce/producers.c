@@ -72,6 +72,14 @@ static bool is_gap(const struct kafka_batch_anomaly *anomaly)
            anomaly->report.status == KAFKA_PRODUCER_NEW_EPOCH_NOT_AT_ZERO;
 }
 
+static enum kafka_sequence_status compare_sequence(int32_t actual, int32_t expected)
+{
+    if (actual == expected) {
+        return KAFKA_PRODUCER_IN_ORDER;
+    }
+    return actual > expected ? KAFKA_PRODUCER_GAP : KAFKA_PRODUCER_OUT_OF_ORDER;
+}
+
 /* Checks a batch that later ones have overtaken against its neighbors in the stream. Returns the preceding one. */
 static struct kafka_producer_batch insert_batch(struct producer_entry *entry, const struct kafka_producer_batch *batch,
                                                 struct kafka_sequence_result *result)
@@ -87,7 +95,9 @@ static struct kafka_producer_batch insert_batch(struct producer_entry *entry, co
             continue;
         }
         if (kafka_is_sent_before(batch->request, each->request)) {
-            after = kafka_is_sent_before(each->request, after.request) ? *each : after;
+            if (kafka_is_sent_before(each->request, after.request)) {
+                after = *each;
+            }
         } else if (before.request == NULL || !kafka_is_sent_before(each->request, before.request)) {
             before = *each;
         }
@@ -104,9 +114,7 @@ static struct kafka_producer_batch insert_batch(struct producer_entry *entry, co
     if (next != NULL && is_gap(next) && result->original == NULL && result->status != KAFKA_PRODUCER_OUT_OF_ORDER) {
         next->report.expected = kafka_sequence_add(batch->last, 1);
         next->report.frame = batch->frame;
-        next->report.status = next->report.expected == after.first  ? KAFKA_PRODUCER_IN_ORDER
-                              : next->report.expected < after.first ? KAFKA_PRODUCER_GAP
-                                                                    : KAFKA_PRODUCER_OUT_OF_ORDER;
+        next->report.status = compare_sequence(after.first, next->report.expected);
     }
     return before;
 }
@@ -152,10 +160,12 @@ const struct kafka_batch_anomaly *kafka_producers_find_anomaly(wmem_array_t *ano
 {
     const struct kafka_batch_anomaly *found = kafka_list_find(anomalies, offset, sizeof *found);
 
-    return found != NULL && found->report.status != KAFKA_PRODUCER_IN_ORDER &&
-                   (found->flow == NULL || !kafka_tcp_lacks(found->flow, found->between))
-               ? found
-               : NULL;
+    if (found == NULL || found->report.status == KAFKA_PRODUCER_IN_ORDER) {
+        return NULL;
+    }
+    /* The expected batch may be among the bytes that the capture lacks. */
+    bool may_be_capture_loss = found->flow != NULL && kafka_tcp_lacks(found->flow, found->between);
+    return may_be_capture_loss ? NULL : found;
 }
 
 void kafka_producers_add_block(struct kafka_producers *producers, int32_t broker, int64_t next)

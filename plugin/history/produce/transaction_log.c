@@ -123,19 +123,20 @@ static struct kafka_transaction *match_marker(const struct kafka_transaction_log
     }
     struct kafka_transaction *transaction = find_started_before(log, batch->producer_id, partition, batch->base_offset);
     if (transaction == NULL || kafka_clusters_differ(transaction->history->cluster, info->cluster)) {
+        /* Without the transaction's records, only the producer's epoch can identify it. */
         transaction = history->ended;
-        return transaction != NULL && transaction->has_unique_epoch && transaction->producer_id == batch->producer_id &&
-                       kafka_transaction_match_marker(transaction, batch->producer_epoch, is_committed)
-                   ? transaction
-                   : NULL;
-    }
-    if (transaction->state == KAFKA_TRANSACTION_ONGOING && transaction == history->last &&
-        batch->producer_epoch >= transaction->epoch) {
+        if (transaction == NULL || !transaction->has_unique_epoch || transaction->producer_id != batch->producer_id) {
+            return NULL;
+        }
+    } else if (transaction->state == KAFKA_TRANSACTION_ONGOING && transaction == history->last &&
+               batch->producer_epoch >= transaction->epoch) {
         kafka_transaction_end(transaction,
                               is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT,
                               &info->at);
         transaction->marker_epoch = batch->producer_epoch;
-        history->aborted = is_committed ? history->aborted : transaction;
+        if (!is_committed) {
+            history->aborted = transaction;
+        }
     }
     return kafka_transaction_match_marker(transaction, batch->producer_epoch, is_committed) ? transaction : NULL;
 }

@@ -95,9 +95,10 @@ const struct kafka_rejection *kafka_entries_rejection(const struct kafka_entries
     const struct kafka_rejection *rejection =
         kafka_rejection_of_entry(set->request, entry, entries->cursor.data, entry->offset == set->records.offset);
 
-    return rejection == NULL && entries->is_read && entry->kind == KAFKA_ENTRY_BATCH
-               ? kafka_rejection_of_contents(set->request, &entry->batch, &entries->parser->contents)
-               : rejection;
+    if (rejection == NULL && entries->is_read && entry->kind == KAFKA_ENTRY_BATCH) {
+        return kafka_rejection_of_contents(set->request, &entry->batch, &entries->parser->contents);
+    }
+    return rejection;
 }
 
 int64_t kafka_entries_offset(const struct kafka_entries *entries, const struct kafka_data_record *record)

@@ -44,10 +44,14 @@ static enum kafka_log_outcome read_marker(const struct kafka_record_set_entry *e
     if (!kafka_entry_verify_crc(entry, data, &is_valid) || !is_valid) {
         return KAFKA_LOG_UNKNOWN;
     }
-    int16_t type = kafka_control_batch_type(data, &entry->batch);
-    return type == KAFKA_CONTROL_COMMIT  ? KAFKA_LOG_COMMITTED
-           : type == KAFKA_CONTROL_ABORT ? KAFKA_LOG_ABORTED
-                                         : KAFKA_LOG_UNKNOWN;
+    switch (kafka_control_batch_type(data, &entry->batch)) {
+    case KAFKA_CONTROL_COMMIT:
+        return KAFKA_LOG_COMMITTED;
+    case KAFKA_CONTROL_ABORT:
+        return KAFKA_LOG_ABORTED;
+    default:
+        return KAFKA_LOG_UNKNOWN;
+    }
 }
 
 void kafka_log_transactions_track(struct kafka_history *history, const struct kafka_partition_ref *ref,
@@ -74,7 +78,9 @@ void kafka_log_transactions_track(struct kafka_history *history, const struct ka
     struct kafka_log_transaction *transaction = ensure_open(history, ref, &entry.batch, frame);
     wmem_map_insert(log->by_frame, GUINT_TO_POINTER(frame), transaction);
     if (!kafka_entry_is_control(&entry)) {
-        transaction->has_unindexed_data = transaction->has_unindexed_data || !is_indexed_as_aborted;
+        if (!is_indexed_as_aborted) {
+            transaction->has_unindexed_data = true;
+        }
         return;
     }
     transaction->outcome = read_marker(&entry, cursor.data);

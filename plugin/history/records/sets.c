@@ -118,10 +118,13 @@ static void describe_fetch(const struct kafka_decoded *message, struct descripti
     set->is_inferred = set->fetch_offset < 0;
     const struct kafka_fetch_lag lag = kafka_fetch_lag_find(state, set->records, field_offset, set->high_watermark);
     set->fetch_lag = lag.lag;
-    /* Without the request: only followers receive records beyond the high watermark. */
-    set->is_replication =
-        state != NULL ? state->fetch.replica >= 0
-                      : (message->connection != NULL && message->connection->is_replication) || lag.exceeds_watermark;
+    if (state != NULL) {
+        set->is_replication = state->fetch.replica >= 0;
+    } else {
+        /* Without the request: only followers receive records beyond the high watermark. */
+        bool is_follower_connection = message->connection != NULL && message->connection->is_replication;
+        set->is_replication = is_follower_connection || lag.exceeds_watermark;
+    }
     /* Brokers list aborted transactions only for read_committed, so the list suffices without the request. */
     bool reads_committed = state != NULL ? state->fetch.reads_committed : ctx->aborted != NULL;
     if (reads_committed && kafka_remaining(&set->records) > 0) {
@@ -192,9 +195,11 @@ static struct kafka_record_set describe(const struct kafka_decoded *message, con
 
 static bool has_records(const struct kafka_message_info *info)
 {
-    return info->is_request ? info->api_key == KAFKA_API_PRODUCE
-                            : info->api_key == KAFKA_API_FETCH || info->api_key == KAFKA_API_SHARE_FETCH ||
-                                  info->api_key == KAFKA_API_FETCH_SNAPSHOT;
+    if (info->is_request) {
+        return info->api_key == KAFKA_API_PRODUCE;
+    }
+    return info->api_key == KAFKA_API_FETCH || info->api_key == KAFKA_API_SHARE_FETCH ||
+           info->api_key == KAFKA_API_FETCH_SNAPSHOT;
 }
 
 wmem_array_t *kafka_record_sets(const struct kafka_decoded *message)
