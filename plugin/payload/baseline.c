@@ -99,10 +99,12 @@ bool kafka_baseline_is_binary(const struct kafka_payload_baseline *baseline)
 enum kafka_payload_problem kafka_baseline_classify(const struct kafka_payload_baseline *baseline,
                                                    enum kafka_payload_shape shape)
 {
-    /* Without a schema, binary records of which only some look framed may well be of one format. */
-    if (is_framed(baseline) && (shape == KAFKA_SHAPE_TEXT ||
-                                (shape == KAFKA_SHAPE_BINARY && (baseline->has_decoded || baseline->began_framed)))) {
-        return KAFKA_PAYLOAD_UNFRAMED;
+    if (is_framed(baseline)) {
+        /* Without a schema, binary records of which only some look framed may well be of one format. */
+        bool is_framing_certain = baseline->has_decoded || baseline->began_framed;
+        if (shape == KAFKA_SHAPE_TEXT || (shape == KAFKA_SHAPE_BINARY && is_framing_certain)) {
+            return KAFKA_PAYLOAD_UNFRAMED;
+        }
     }
     if (shape == KAFKA_SHAPE_UNKNOWN_ID && baseline != NULL && baseline->has_decoded) {
         return KAFKA_PAYLOAD_UNKNOWN_ID;

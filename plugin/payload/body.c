@@ -62,7 +62,9 @@ static bool decompress(const struct kafka_payload_input *input, struct kafka_pay
     payload->is_decompressed =
         kafka_payload_decompress(input, payload, KAFKA_CODEC_ZLIB, payload->body, payload->body_size, &buffer);
     if (payload->is_decompressed) {
-        payload->body = buffer.size > 0 ? wmem_memdup(input->scope, buffer.data, buffer.size) : payload->body;
+        if (buffer.size > 0) {
+            payload->body = wmem_memdup(input->scope, buffer.data, buffer.size);
+        }
         payload->body_size = buffer.size;
     }
     kafka_buffer_free(&buffer);

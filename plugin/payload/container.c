@@ -58,7 +58,9 @@ static bool read_blocks(const struct kafka_payload_input *input, struct kafka_pa
         /* Where possible, the fields refer to the bytes of the record. */
         kafka_payload_skip(payload, block.data.offset);
         payload->is_decompressed = data->len > 0 && (count > 1 || container->codec != KAFKA_CODEC_NONE);
-        payload->body = payload->is_decompressed ? wmem_memdup(input->scope, data->str, data->len) : payload->body;
+        if (payload->is_decompressed) {
+            payload->body = wmem_memdup(input->scope, data->str, data->len);
+        }
         payload->body_size = data->len;
     }
     g_string_free(data, TRUE);

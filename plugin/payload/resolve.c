@@ -129,7 +129,9 @@ static void apply_definitions(const struct kafka_payload_input *input, struct ka
     for (schema = schema->conflict; schema != NULL; schema = schema->conflict) {
         struct kafka_payload other = start;
         apply_schema(input, &other, schema, "");
-        is_unanimous = is_unanimous && !schema->has_dropped_conflict && decode_alike(input, payload, &other);
+        if (is_unanimous) {
+            is_unanimous = !schema->has_dropped_conflict && decode_alike(input, payload, &other);
+        }
         if (payload->is_decodable ? other.is_decodable && other.unknown_fields < payload->unknown_fields
                                   : other.is_decodable || other.problem == KAFKA_PAYLOAD_LIMIT) {
             *payload = other;
@@ -209,15 +211,22 @@ static bool is_credible(const struct kafka_payload_input *input, const struct ka
         return true;
     }
     if (input->size == sizeof(int64_t)) {
-        return payload->schema != NULL &&
-               (payload->is_decodable ? !kafka_baseline_is_binary(baseline) : kafka_baseline_is_confirmed(baseline));
+        /* This is the size of a serialized long or double, so a schema and the baseline must agree. */
+        if (payload->schema == NULL) {
+            return false;
+        }
+        return payload->is_decodable ? !kafka_baseline_is_binary(baseline) : kafka_baseline_is_confirmed(baseline);
     }
     if (payload->is_decodable || kafka_baseline_is_confirmed(baseline)) {
         return true;
     }
-    return input->part != KAFKA_PART_HEADER && !is_internal(input) && !kafka_baseline_is_binary(baseline) &&
-           (payload->schema != NULL ||
-            (payload->framing.id <= MAX_INFERRED_ID && payload->problem != KAFKA_PAYLOAD_MISMATCH));
+    if (input->part == KAFKA_PART_HEADER || is_internal(input) || kafka_baseline_is_binary(baseline)) {
+        return false;
+    }
+    if (payload->schema != NULL) {
+        return true;
+    }
+    return payload->framing.id <= MAX_INFERRED_ID && payload->problem != KAFKA_PAYLOAD_MISMATCH;
 }
 
 static void detect_format(const struct kafka_payload_input *input, struct kafka_payload *payload,

@@ -17,7 +17,10 @@ static char *make_definition_key(const json_t *type, const char *space)
     const char *name = json_string_value(json_object_get(type, "name"));
     const char *own_space = json_string_value(json_object_get(type, "namespace"));
 
-    return name != NULL ? make_key(name, own_space != NULL ? own_space : space) : NULL;
+    if (name == NULL) {
+        return NULL;
+    }
+    return make_key(name, own_space != NULL ? own_space : space);
 }
 
 static void use_name(const char *name, const char *space, json_t *seen, GPtrArray *references)

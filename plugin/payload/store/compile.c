@@ -101,7 +101,9 @@ static bool include_references(struct closure *closure)
             }
             const struct kafka_stored_schema *stored = wmem_map_lookup(closure->schemas->by_key, key);
             if (stored == NULL) {
-                closure->missing = include_fallback(closure, fallback) ? closure->missing : key;
+                if (!include_fallback(closure, fallback)) {
+                    closure->missing = key;
+                }
             } else if (is_ambiguous(stored)) {
                 g_snprintf(closure->error, sizeof closure->error, "conflicting definitions of %s", key);
                 return false;

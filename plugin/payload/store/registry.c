@@ -207,7 +207,7 @@ struct record_context {
 };
 
 /* Charges what the parser has decompressed and parsed since the last call. */
-static void charge_reader(struct record_context *ctx)
+static void charge_parser(struct record_context *ctx)
 {
     struct kafka_account *account = &ctx->schemas->account;
     struct kafka_read_budget *done = &ctx->parser.budget;
@@ -222,7 +222,7 @@ static void on_record(void *context, const struct kafka_data_record *record)
 {
     struct record_context *ctx = context;
 
-    charge_reader(ctx);
+    charge_parser(ctx);
     if (record->value.length > KAFKA_MAX_SCHEMA_SIZE) {
         kafka_store_set_problem(ctx->schemas, ctx->source->name, "a record is too large");
     } else if (record->value.length > 0) {
@@ -251,7 +251,7 @@ static enum kafka_read_result read_entry(struct record_context *ctx, const struc
     if (result == KAFKA_READ_OK) {
         result = kafka_parser_read(parser, entry, data, NULL, on_record, ctx);
     }
-    charge_reader(ctx);
+    charge_parser(ctx);
     kafka_buffer_free(&parser->buffer);
     return result;
 }
@@ -296,7 +296,7 @@ void kafka_registry_track_records(const struct kafka_history *history, const str
 {
     if (has_schemas(history, topic, records)) {
         if (history->read_cache != NULL) {
-            history->read_cache->readers++;
+            history->read_cache->parsers++;
         }
         kafka_registry_add_records(history->schemas, records,
                                    &(struct kafka_schema_source){TOPIC " topic", frame, KAFKA_ID_ANY},
