@@ -55,6 +55,35 @@ static struct gate {
     bool is_closed;
 } gate;
 
+/* Returns whether a TLS hello was seen, or may be in bytes that are missing at the start of the connection. */
+static bool may_have_hello(const struct kafka_tcp_flow *client, const struct kafka_tcp_flow *server)
+{
+    if (client->tcp->has_tls_handshake || client->tls.order.hello_end > 0 || server->tls.order.hello_end > 0) {
+        return true;
+    }
+    bool has_syn = client->syn.frame != 0 || server->syn.frame != 0;
+    if (!has_syn || server->source->is_plaintext) {
+        return false;
+    }
+    const struct kafka_ranges *first = client->captured.count > 0 ? &client->captured : &server->captured;
+    return first->count > 0 && first->spans[0].start >= MIN_SEGMENT_SIZE;
+}
+
+static bool may_be_broker(const struct kafka_history *history, const struct kafka_tcp_flow *server)
+{
+    const struct kafka_coverage_settings settings = {.is_kafka_port = kafka_is_configured_port};
+
+    return kafka_is_related_port(server->tcp->all, &settings, server->sender.port) ||
+           kafka_brokers_is_known(history->model->brokers, &server->sender);
+}
+
+static bool may_have_keys(const packet_info *pinfo)
+{
+    bool has_key_log = g_strcmp0(kafka_tls_key_log(), "") > 0;
+
+    return has_key_log || may_have_embedded_keys(pinfo);
+}
+
 /* Returns whether a connection on which no Kafka has been decrypted so far may be in a handshake that leads to it. */
 static bool may_be_opening(const struct kafka_history *history, const struct kafka_tcp *tcp, const packet_info *pinfo)
 {
@@ -64,15 +93,7 @@ static bool may_be_opening(const struct kafka_history *history, const struct kaf
         return false;
     }
     const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
-    const struct kafka_coverage_settings settings = {.is_kafka_port = kafka_is_configured_port};
-    const struct kafka_ranges *first = client->captured.count > 0 ? &client->captured : &server->captured;
-    bool lacks_start = (client->syn.frame != 0 || server->syn.frame != 0) && !server->source->is_plaintext &&
-                       first->count > 0 && first->spans[0].start >= MIN_SEGMENT_SIZE;
-    return (tcp->has_tls_handshake || client->tls.order.hello_end > 0 || server->tls.order.hello_end > 0 ||
-            lacks_start) &&
-           (kafka_is_related_port(tcp->all, &settings, server->sender.port) ||
-            kafka_brokers_is_known(history->model->brokers, &server->sender)) &&
-           (g_strcmp0(kafka_tls_key_log(), "") > 0 || may_have_embedded_keys(pinfo));
+    return may_have_hello(client, server) && may_be_broker(history, server) && may_have_keys(pinfo);
 }
 
 /* Notes when TLS has received enough to show that the keys are missing, or that the protocol is not Kafka. */
@@ -80,9 +101,11 @@ static void check_opening(struct kafka_tcp_flow *flow, packet_info *pinfo)
 {
     struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
     bool lacks_keys = flow->tls.data_frame == pinfo->num && !kafka_has_data_source(pinfo, "Decrypted TLS");
+    bool is_all_delivered =
+        flow->tls.order.delivered >= flow->tls.order.end && peer->tls.order.delivered >= peer->sent.end;
+    bool is_request_overdue = flow->tcp->tls_turns > MAX_OPENING_TURNS || flow->sent.end > MAX_OPENING_BYTES;
 
-    if (flow->tls.order.delivered >= flow->tls.order.end && peer->tls.order.delivered >= peer->sent.end &&
-        (lacks_keys || flow->tcp->tls_turns > MAX_OPENING_TURNS || flow->sent.end > MAX_OPENING_BYTES)) {
+    if (is_all_delivered && (lacks_keys || is_request_overdue)) {
         flow->tls.order.is_past_opening = peer->tls.order.is_past_opening = true;
     }
 }
@@ -147,18 +170,24 @@ static int dissect_at_gate(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
 static bool is_gap_permanent(struct kafka_tcp_flow *flow, int64_t start, const tcp_flow_t *side)
 {
     struct kafka_tls_order *order = &flow->tls.order;
-    bool is_early = precedes_hello(flow);
-    int64_t max_bytes = flow->tcp->is_decrypted && !is_early ? MAX_QUEUED_BYTES : MAX_OPENING_BYTES;
+    bool lacks_hello = precedes_hello(flow);
+    bool follows_gap = start > order->contiguous;
+    bool is_gap_acknowledged = follows_gap && flow->acknowledged > order->contiguous;
 
-    if (order->overdue.frame == 0 &&
-        (is_early || (start > order->contiguous && flow->acknowledged > order->contiguous))) {
+    if (order->overdue.frame == 0 && (lacks_hello || is_gap_acknowledged)) {
         order->overdue = flow->last;
     }
-    bool is_blocked = start > order->contiguous || is_early;
-    return flow->defects.truncated.count > 0 ||
-           (is_blocked &&
-            (order->end - order->delivered > max_bytes || wmem_list_count(side->ooo_segments) >= MAX_QUEUED_SEGMENTS ||
-             (order->overdue.frame != 0 && kafka_time_between(&order->overdue.time, &flow->last.time) > MAX_GAP_WAIT)));
+    if (flow->defects.truncated.count > 0) {
+        return true;
+    }
+    if (!follows_gap && !lacks_hello) {
+        return false;
+    }
+    int64_t max_bytes = flow->tcp->is_decrypted && !lacks_hello ? MAX_QUEUED_BYTES : MAX_OPENING_BYTES;
+    if (order->end - order->delivered > max_bytes || wmem_list_count(side->ooo_segments) >= MAX_QUEUED_SEGMENTS) {
+        return true;
+    }
+    return order->overdue.frame != 0 && kafka_time_between(&order->overdue.time, &flow->last.time) > MAX_GAP_WAIT;
 }
 
 /*
@@ -178,8 +207,10 @@ static conversation_t *prepare(tvbuff_t *tvb, const packet_info *pinfo, struct k
     if (analysis == NULL) {
         return NULL;
     }
+    /* TCP's first flow is the one from the higher address or, if the addresses are equal, from the higher port. */
     int direction = cmp_address(&pinfo->src, &pinfo->dst);
-    tcp_flow_t *side = (direction != 0 ? direction > 0 : source > destination) ? &analysis->flow1 : &analysis->flow2;
+    bool is_first_flow = direction > 0 || (direction == 0 && source > destination);
+    tcp_flow_t *side = is_first_flow ? &analysis->flow1 : &analysis->flow2;
     if (side->ooo_segments == NULL) {
         side->ooo_segments = wmem_list_new(wmem_file_scope());
     }
