@@ -73,9 +73,11 @@ static char *build_transaction_filter(packet_info *pinfo)
 {
     const struct kafka_transaction *transaction = find_transaction(pinfo);
 
-    return transaction != NULL ? build_string_filter("kafka.transaction.id", (const uint8_t *)transaction->history->id,
-                                                     strlen(transaction->history->id))
-                               : NULL;
+    if (transaction == NULL) {
+        return NULL;
+    }
+    const char *id = transaction->history->id;
+    return build_string_filter("kafka.transaction.id", (const uint8_t *)id, strlen(id));
 }
 
 /* The producer ID comes from a record batch or from a transactional request other than InitProducerId. */
@@ -85,9 +87,11 @@ static char *build_producer_filter(packet_info *pinfo)
     bool has_producer_id = pdu != NULL && pdu->kind == KAFKA_PDU_REQUEST && pdu->exchange != NULL &&
                            pdu->exchange->api_key != KAFKA_API_INIT_PRODUCER_ID;
     const struct kafka_transaction *transaction = has_producer_id ? find_transaction(pinfo) : NULL;
-    int64_t batch_producer_id = kafka_frame_producer(pinfo);
-    int64_t producer_id = batch_producer_id < 0 && transaction != NULL ? transaction->producer_id : batch_producer_id;
+    int64_t producer_id = kafka_frame_producer(pinfo);
 
+    if (producer_id < 0 && transaction != NULL) {
+        producer_id = transaction->producer_id;
+    }
     return producer_id >= 0 ? g_strdup_printf("kafka.producer_id == %" PRId64, producer_id) : NULL;
 }
 

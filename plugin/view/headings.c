@@ -52,9 +52,10 @@ static const char *format_count(const struct kafka_show *show, const struct kafk
     const struct kafka_field *field = leaf->field;
     int count = (int)leaf->integer;
 
-    return field->element_label != NULL
-               ? wmem_strdup_printf(show->pinfo->pool, "%d %s", count, count == 1 ? field->element_label : field->label)
-               : wmem_strdup_printf(show->pinfo->pool, "%s (%d)", field->label, count);
+    if (field->element_label == NULL) {
+        return wmem_strdup_printf(show->pinfo->pool, "%s (%d)", field->label, count);
+    }
+    return wmem_strdup_printf(show->pinfo->pool, "%d %s", count, count == 1 ? field->element_label : field->label);
 }
 
 static const char *format_key(struct kafka_show *show, const struct kafka_leaf *leaf)

@@ -214,7 +214,9 @@ static void show_string(struct tree_builder *builder, const struct kafka_leaf *l
         mark_null(builder, item, leaf->offset, length);
     }
     if (is_alias_wanted(builder, leaf->field->display)) {
-        text = text != NULL ? text : kafka_get_display_text(show, value);
+        if (text == NULL) {
+            text = kafka_get_display_text(show, value);
+        }
         add_string_alias(builder, hf_kafka_displays[kafka_displays[leaf->field->display].alias], leaf, length, text);
     }
     int short_hf = find_short_name(builder, leaf);
@@ -311,6 +313,21 @@ static void show_records(struct tree_builder *builder, const struct kafka_leaf *
     kafka_isolation_show_records(show, tree, item, leaf);
 }
 
+/* Adds a UUID in Kafka's text form as a hidden field. `reserved` is the name of a reserved value, or NULL. */
+static void add_uuid_text(const struct kafka_show *show, proto_tree *tree, const struct kafka_leaf *leaf,
+                          const char *text, const char *reserved)
+{
+    const char *label = text;
+
+    if (reserved != NULL) {
+        label = wmem_strdup_printf(show->pinfo->pool, "%s (%s)", text, reserved);
+    }
+    proto_item *item = proto_tree_add_string_format_value(tree, hf_kafka_uuid, show->tvb, (int)leaf->offset,
+                                                          (int)leaf->length, text, "%s", label);
+    proto_item_set_generated(item);
+    proto_item_set_hidden(item);
+}
+
 static void show_uuid(struct tree_builder *builder, const struct kafka_leaf *leaf)
 {
     struct kafka_show *show = builder->show;
@@ -319,31 +336,33 @@ static void show_uuid(struct tree_builder *builder, const struct kafka_leaf *lea
     char text[KAFKA_UUID_TEXT_SIZE];
     const uint8_t *uuid = show->data + leaf->value.offset;
     const char *reserved = kafka_uuid_reserved_name(uuid, leaf->field->meaning);
+    const char *id = reserved != NULL ? reserved : text;
+    bool is_topic_id = leaf->field->meaning == KAFKA_MEANING_TOPIC_ID;
+    const char *topic_name = NULL;
     proto_item *item = NULL;
 
     kafka_uuid_to_text(uuid, text);
     if (is_display_wanted(builder, leaf->field->display)) {
         item = proto_tree_add_item(tree, hf, show->tvb, (int)leaf->offset, (int)leaf->length, ENC_BIG_ENDIAN);
-        proto_item_append_text(item, " (%s)", reserved != NULL ? reserved : text);
+        proto_item_append_text(item, " (%s)", id);
         tree = proto_item_add_subtree(item, ett_kafka_leaf);
     }
     if (is_wanted(builder, hf_kafka_uuid)) {
-        proto_item *generated = proto_tree_add_string_format_value(
-            tree, hf_kafka_uuid, show->tvb, (int)leaf->offset, (int)leaf->length, text, "%s%s%s%s", text,
-            reserved != NULL ? " (" : "", reserved != NULL ? reserved : "", reserved != NULL ? ")" : "");
-        proto_item_set_generated(generated);
-        proto_item_set_hidden(generated);
+        add_uuid_text(show, tree, leaf, text, reserved);
     }
-    const char *name = NULL;
-    if (leaf->field->meaning == KAFKA_MEANING_TOPIC_ID) {
-        name = builder->visible ? kafka_topic_ids_resolve_unnamed(&builder->field_state.topic_ids, show, leaf) : NULL;
+    if (is_topic_id && builder->visible) {
+        topic_name = kafka_topic_ids_resolve_unnamed(&builder->field_state.topic_ids, show, leaf);
     }
     annotate_value(builder, item, leaf, leaf->value);
+    if (!builder->visible) {
+        return;
+    }
     /* A reserved topic ID is typically a placeholder and does not identify the topic. */
-    bool is_id = leaf->field->meaning != KAFKA_MEANING_TOPIC_ID || reserved == NULL;
-    if (builder->visible && (name != NULL || (is_id && !top(builder)->is_identified))) {
-        const char *id = reserved != NULL ? reserved : text;
-        kafka_node_append_part(top(builder), name != NULL ? name : id);
+    bool is_placeholder = is_topic_id && reserved != NULL;
+    if (topic_name != NULL) {
+        kafka_node_append_part(top(builder), topic_name);
+    } else if (!is_placeholder && !top(builder)->is_identified) {
+        kafka_node_append_part(top(builder), id);
     }
 }
 
@@ -544,10 +563,10 @@ static void append_key(struct kafka_node *node, const struct kafka_struct *layou
     const struct kafka_field *key = heading->key;
     bool is_inner = key < layout->fields || key >= layout->fields + layout->count;
     kafka_node_value_cb *append = kafka_handlers_by_meaning[key->meaning].append_to_node;
+    bool is_appended_by_walk = key->type == KAFKA_TYPE_STRING || key->type == KAFKA_TYPE_UUID ||
+                               append == kafka_node_append_partition || append == kafka_node_append_broker;
 
-    if (!is_inner && !key->is_array &&
-        (key->type == KAFKA_TYPE_STRING || key->type == KAFKA_TYPE_UUID || append == kafka_node_append_partition ||
-         append == kafka_node_append_broker)) {
+    if (!is_inner && !key->is_array && is_appended_by_walk) {
         return;
     }
     node->key = key;
@@ -713,7 +732,9 @@ static enum kafka_walk_result show_fields(struct kafka_show *show, struct kafka_
     builder.wants_headings = builder.visible || (show->tree != NULL && kafka_wants_headings());
 
     kafka_node_init(&nodes[0], show->tree, NULL, "");
-    show->summary = show->has_failed ? NULL : show->summary;
+    if (show->has_failed) {
+        show->summary = NULL;
+    }
     enum kafka_walk_result result = message != NULL
                                         ? kafka_walk(cursor, message, show->decoded.version, &tree_visitor, &builder)
                                         : kafka_walk_header_tags(cursor, &tree_visitor, &builder);

@@ -169,7 +169,9 @@ static void show_message(const struct container *container, enum kafka_nested_ki
         show.item = container->item;
         set_title(container, &nested);
     }
-    show.summary = contributes_to_info(&show) ? show.summary : NULL;
+    if (!contributes_to_info(&show)) {
+        show.summary = NULL;
+    }
     show.decoded = (struct kafka_decode_info){
         .message = nested.message,
         .version = nested.version,

@@ -182,12 +182,17 @@ static int compare_ngrams(const void *left, const void *right)
 static void build_ngram_index(struct search *search)
 {
     const struct kafka_authentication *authentication = search->authentication;
-    const struct kafka_secret token = {authentication != NULL ? authentication->secret : NULL,
-                                       authentication != NULL ? authentication->secret_length : 0};
-    const struct kafka_secret *secrets = search->secrets != NULL ? search->secrets->all : &token;
-    size_t count = search->secrets != NULL ? search->secrets->count : 1;
+    struct kafka_secret token = {NULL, 0};
+    const struct kafka_secret *secrets = &token;
+    size_t count = 1;
     size_t capacity = 1;
 
+    if (search->secrets != NULL) {
+        secrets = search->secrets->all;
+        count = search->secrets->count;
+    } else if (authentication != NULL) {
+        token = (struct kafka_secret){authentication->secret, authentication->secret_length};
+    }
     for (size_t i = 0; i < count; i++) {
         capacity += secrets[i].length;
     }
@@ -239,17 +244,30 @@ static void mask_request_secrets(struct search *search, const struct kafka_secre
     }
 }
 
+/*
+ * SCRAM has no secrets before the client proof, and GSSAPI tokens are left to another dissector. A client may still
+ * send something other than the negotiated mechanism.
+ */
+static bool is_harmless(const struct kafka_authentication *authentication)
+{
+    if (!authentication->has_public_token || authentication->secret != NULL) {
+        return false;
+    }
+    return authentication->family == KAFKA_SASL_SCRAM || authentication->family == KAFKA_SASL_GSSAPI;
+}
+
+/* Returns whether `frame` may contain a secret other than the one that was extracted from the client's tokens. */
+static bool may_have_unknown_secret(const struct kafka_authentication *authentication, uint32_t frame)
+{
+    if (authentication->unread_frame != 0 && authentication->unread_frame <= frame) {
+        return true;
+    }
+    return !authentication->is_secret_exact && !is_harmless(authentication);
+}
+
 static void mask_token(struct search *search, const struct kafka_authentication *authentication)
 {
-    /*
-     * SCRAM has no secrets before the client proof, and GSSAPI tokens are left to another dissector. A client may still
-     * send something other than the negotiated mechanism.
-     */
-    bool is_harmless = authentication != NULL && authentication->has_public_token && authentication->secret == NULL &&
-                       (authentication->family == KAFKA_SASL_SCRAM || authentication->family == KAFKA_SASL_GSSAPI);
-
-    if (authentication == NULL || (!authentication->is_secret_exact && !is_harmless) ||
-        (authentication->unread_frame != 0 && authentication->unread_frame <= search->pinfo->num)) {
+    if (authentication == NULL || may_have_unknown_secret(authentication, search->pinfo->num)) {
         mask_long_words(search);
     }
     if (authentication != NULL) {
@@ -296,17 +314,15 @@ static bool find_valid_body(const struct search *search, const struct kafka_pdu 
 {
     const struct kafka_cursor bytes = {search->bytes, KAFKA_LENGTH_SIZE, search->length, search->length};
     const struct kafka_exchange *exchange = pdu->exchange;
-    const struct kafka_guess *guess = assumption != NULL && assumption->count == 1 ? &assumption->guesses[0] : NULL;
-    const struct kafka_api *api = exchange != NULL ? kafka_api_find(exchange->api_key)
-                                  : guess != NULL  ? guess->api
-                                                   : NULL;
-
+    const struct kafka_api *api = NULL;
     int16_t version = 0;
 
     if (exchange != NULL) {
+        api = kafka_api_find(exchange->api_key);
         version = exchange->api_version;
-    } else if (guess != NULL) {
-        version = kafka_guess_min_version(guess);
+    } else if (assumption != NULL && assumption->count == 1) {
+        api = assumption->guesses[0].api;
+        version = kafka_guess_min_version(&assumption->guesses[0]);
     }
     return !search->is_truncated && search->length > KAFKA_LENGTH_SIZE && api != NULL &&
            kafka_find_response_body(&bytes, api, version, body) &&

@@ -40,10 +40,16 @@ bool kafka_is_wanted(const struct kafka_show *show, int hf)
     return kafka_is_visible_or_referenced(show, hf) && kafka_show_can_add_item(show);
 }
 
+/* Returns whether the tree is displayed, or may be searched for fields of Kafka or of a dissector for its payloads. */
+static bool is_tree_used(proto_tree *tree)
+{
+    return kafka_tree_is_visible(tree) || kafka_field_is_referenced(kafka_protocol) ||
+           kafka_json_dissector(tree, false) != NULL || kafka_has_topic_dissectors();
+}
+
 bool kafka_wants_fields(const packet_info *pinfo, proto_tree *tree)
 {
-    if (tree != NULL && (kafka_tree_is_visible(tree) || kafka_field_is_referenced(kafka_protocol) ||
-                         kafka_json_dissector(tree, false) != NULL || kafka_has_topic_dissectors())) {
+    if (tree != NULL && is_tree_used(tree)) {
         return true;
     }
     return kafka_wants_expert(pinfo, tree);

@@ -28,11 +28,14 @@ const char *kafka_format_candidate(wmem_allocator_t *scope, const struct kafka_g
 const char *kafka_format_candidates(wmem_allocator_t *scope, const struct kafka_assumption *assumption, size_t limit)
 {
     wmem_strbuf_t *text = wmem_strbuf_new(scope, "");
-    size_t listed = assumption->count <= limit ? assumption->count : limit;
+    size_t listed = MIN(assumption->count, limit);
 
     for (size_t i = 0; i < listed; i++) {
-        const char *separator = i == 0 ? "" : i + 1 == assumption->count ? " or " : ", ";
-        wmem_strbuf_append_printf(text, "%s%s", separator, kafka_format_candidate(scope, &assumption->guesses[i]));
+        if (i > 0) {
+            bool is_last = i + 1 == assumption->count;
+            wmem_strbuf_append(text, is_last ? " or " : ", ");
+        }
+        wmem_strbuf_append(text, kafka_format_candidate(scope, &assumption->guesses[i]));
     }
     if (listed < assumption->count) {
         wmem_strbuf_append_printf(text, " or one of %zu more", assumption->count - listed);

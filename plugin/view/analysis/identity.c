@@ -88,15 +88,22 @@ static const struct kafka_name *user_of_token(const struct kafka_show *show)
     return authentication != NULL && authentication->user_frame <= show->pinfo->num ? &authentication->user : NULL;
 }
 
+/* Returns the message's name of one kind, or NULL. A message without an identity can only have a SASL token's user. */
+static const struct kafka_name *find_name(const struct kafka_show *show, unsigned kind)
+{
+    if (show->identity != NULL) {
+        return &show->identity->names[kind];
+    }
+    return kind == KAFKA_IDENTITY_USER ? user_of_token(show) : NULL;
+}
+
 void kafka_identity_show(struct kafka_show *show, proto_item *last)
 {
     if (show->tree == NULL || (!kafka_tree_is_visible(show->tree) && !kafka_any_referenced(&fields))) {
         return;
     }
     for (unsigned kind = 0; kind < KAFKA_IDENTITY_KINDS; kind++) {
-        const struct kafka_name *name = show->identity != NULL        ? &show->identity->names[kind]
-                                        : kind == KAFKA_IDENTITY_USER ? user_of_token(show)
-                                                                      : NULL;
+        const struct kafka_name *name = find_name(show, kind);
         if (name == NULL || name->length == 0 || (show->identity_in_message >> kind & 1) != 0) {
             continue;
         }

@@ -68,7 +68,9 @@ void kafka_isolation_show_records(struct kafka_show *show, proto_tree *tree, pro
     if (!answers_read_committed(show)) {
         return;
     }
-    item = item != NULL ? item : show->item;
+    if (item == NULL) {
+        item = show->item;
+    }
     if (leaf->value.length > 0) {
         show_unlisted_abort(show, item, leaf->value.offset);
     }

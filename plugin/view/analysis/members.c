@@ -64,7 +64,10 @@ static const char *action_of(const struct kafka_show *show, const struct kafka_m
 {
     bool has_response = event->response_frame != 0 && event->response_frame <= show->pinfo->num;
 
-    return !event->is_leave ? "requested to join" : has_response ? "left" : "requested to leave";
+    if (!event->is_leave) {
+        return "requested to join";
+    }
+    return has_response ? "left" : "requested to leave";
 }
 
 /* Formats the time from the client's last fetched records to its leave request; empty if unknown. */
@@ -86,11 +89,15 @@ static const char *explain_leave(const struct kafka_show *show, const struct kaf
     nstime_delta(&elapsed, &show->pinfo->abs_ts, &event->at.time);
     /* A closed consumer sends no further requests, so activity on the same connection suggests a poll timeout. */
     bool is_client_active = event->reason == NULL && event->connection == kafka_connection_get(show->pinfo);
+    const char *since_delivery = "";
+    const char *explanation = "";
+    if (is_client_active) {
+        since_delivery = format_time_since_delivery(show, event);
+        explanation = "; its client is still active: max.poll.interval.ms may have expired";
+    }
     return wmem_strdup_printf(show->pinfo->pool, "The member %s in frame %u, %.1f s earlier%s%s%s.",
                               action_of(show, event), event->at.frame, nstime_to_sec(&elapsed), reason_of(show, event),
-                              is_client_active ? format_time_since_delivery(show, event) : "",
-                              is_client_active ? "; its client is still active: max.poll.interval.ms may have expired"
-                                               : "");
+                              since_delivery, explanation);
 }
 
 static const char *explain_session_timeout(const struct kafka_show *show,
@@ -142,9 +149,10 @@ const char *kafka_members_explain(const struct kafka_show *show, int64_t code, u
     const struct kafka_member_event *event = kafka_group_is_shared(ref.group) ? NULL : find_cause(show, &ref, code);
     if (event == NULL) {
         const struct kafka_session_timeout *session_timeout = show->state != NULL ? show->state->session_timeout : NULL;
-        return code == KAFKA_ERROR_UNKNOWN_MEMBER_ID && session_timeout != NULL
-                   ? explain_session_timeout(show, session_timeout, frame)
-                   : NULL;
+        if (code != KAFKA_ERROR_UNKNOWN_MEMBER_ID || session_timeout == NULL) {
+            return NULL;
+        }
+        return explain_session_timeout(show, session_timeout, frame);
     }
     *frame = event->at.frame;
     switch (code) {

@@ -109,14 +109,22 @@ void kafka_sessions_show(struct kafka_show *show, const struct kafka_session_sna
     }
 }
 
+static bool wants_partition_status(const struct kafka_show *show)
+{
+    return kafka_is_wanted(show, hf_session_since_frame) || kafka_is_wanted(show, ei_not_in_session.hf) ||
+           show->wants_expert;
+}
+
 void kafka_sessions_show_partition(struct kafka_show *show, proto_tree *tree, proto_item *item,
                                    const struct kafka_topic_ref *topic, const struct kafka_leaf *leaf)
 {
     const struct kafka_session_snapshot *use = show->state != NULL ? show->state->fetch.session : NULL;
 
-    if (use == NULL || show->is_request || (use->is_opening && !use->is_open) ||
-        !(kafka_is_wanted(show, hf_session_since_frame) || kafka_is_wanted(show, ei_not_in_session.hf) ||
-          show->wants_expert)) {
+    if (use == NULL || show->is_request) {
+        return;
+    }
+    bool is_unconfirmed = use->is_opening && !use->is_open;
+    if (is_unconfirmed || !wants_partition_status(show)) {
         return;
     }
     uint32_t since = kafka_session_find_added_frame(
@@ -124,9 +132,11 @@ void kafka_sessions_show_partition(struct kafka_show *show, proto_tree *tree, pr
         kafka_partition_intern(kafka_capture->model->topics,
                                &(struct kafka_partition_ref){*topic, (int32_t)leaf->integer}));
     if (since != 0) {
-        tree = item != NULL ? proto_item_add_subtree(item, ett_session_partition) : tree;
+        if (item != NULL) {
+            tree = proto_item_add_subtree(item, ett_session_partition);
+        }
         kafka_generate_uint(show, tree, hf_session_since_frame, leaf->offset, leaf->length, since);
-    } else if (since == 0 && use->is_complete) {
+    } else if (use->is_complete) {
         kafka_expert_add_format(show->pinfo, item != NULL ? item : show->item, &ei_not_in_session,
                                 "Partition is not in the session first seen in frame %u", use->first_frame);
     }

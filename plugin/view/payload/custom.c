@@ -19,10 +19,9 @@ union converted {
 static const char *without_zero_fraction(wmem_allocator_t *scope, const char *text)
 {
     const char *point = strchr(text, '.');
+    bool has_zero_fraction = point != NULL && point[1 + strspn(point + 1, "0")] == '\0';
 
-    return point != NULL && point[1 + strspn(point + 1, "0")] == '\0'
-               ? wmem_strndup(scope, text, (size_t)(point - text))
-               : text;
+    return has_zero_fraction ? wmem_strndup(scope, text, (size_t)(point - text)) : text;
 }
 
 /* Parses ISO 8601, in UTC unless it has a time zone. */

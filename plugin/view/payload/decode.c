@@ -169,9 +169,14 @@ static const char *show_body(struct kafka_payload_view *view)
 /* Returns a copy of the bytes after a schema ID if they are text that begins like JSON, otherwise NULL. */
 static const char *framed_text(const struct kafka_records_view *records, const uint8_t *body, size_t size)
 {
-    bool is_text = size > 0 && (body[0] == '{' || body[0] == '[' || body[0] == '"') && kafka_is_text(body, size);
-
-    return is_text ? wmem_strndup(records->show->pinfo->pool, (const char *)body, size) : NULL;
+    if (size == 0) {
+        return NULL;
+    }
+    bool begins_like_json = body[0] == '{' || body[0] == '[' || body[0] == '"';
+    if (!begins_like_json || !kafka_is_text(body, size)) {
+        return NULL;
+    }
+    return wmem_strndup(records->show->pinfo->pool, (const char *)body, size);
 }
 
 static struct kafka_payload_input input_of(const struct kafka_records_view *records,

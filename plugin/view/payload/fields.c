@@ -117,6 +117,18 @@ static bool wants_custom_fields(const struct kafka_show *show, bool is_displayed
     return count > 0 && (is_displayed || show->wants_expert || is_referenced(show, ei_kafka_payload_conversion.hf));
 }
 
+/* Returns whether the tree, an expert info, another dissector or a filter has any use for decoded payloads. */
+static bool needs_payloads(const struct kafka_show *show, const struct kafka_payload_wants *wants)
+{
+    if (wants->displayed || show->wants_expert || wants->custom) {
+        return true;
+    }
+    if (wants->json != NULL || wants->dissector != NULL) {
+        return true;
+    }
+    return show->tree != NULL && kafka_any_referenced(&all_fields);
+}
+
 struct kafka_payload_wants kafka_payload_wants_find(const struct kafka_show *show, const struct kafka_topic_ref *topic)
 {
     bool is_visible = kafka_tree_is_visible(show->tree);
@@ -136,7 +148,6 @@ struct kafka_payload_wants kafka_payload_wants_find(const struct kafka_show *sho
         wants.json_as_text = wants.displayed && kafka_prints_json_as_text();
         wants.json = kafka_json_dissector(show->tree, wants.displayed && !wants.json_as_text);
     }
-    wants.any = wants.displayed || show->wants_expert || wants.custom || wants.json != NULL ||
-                wants.dissector != NULL || (show->tree != NULL && kafka_any_referenced(&all_fields));
+    wants.any = needs_payloads(show, &wants);
     return wants;
 }

@@ -423,10 +423,15 @@ static void check_records(const struct kafka_records_view *view, const struct ka
                                     seen->last_offset_delta);
         }
     } else if ((problems & KAFKA_BATCH_LAST_DELTA_TOO_HIGH) != 0 && !is_delta_reported) {
-        kafka_expert_add_format(pinfo, items->last_offset_delta,
-                                view->show->is_request ? &ei_kafka_last_offset_delta : &ei_kafka_compacted,
+        expert_field *expert = &ei_kafka_last_offset_delta;
+        const char *explanation = "";
+        if (!view->show->is_request) {
+            expert = &ei_kafka_compacted;
+            explanation = ": compaction removes records";
+        }
+        kafka_expert_add_format(pinfo, items->last_offset_delta, expert,
                                 "Last offset delta %d is above the last record's, %d%s", batch->last_offset_delta,
-                                seen->last_offset_delta, view->show->is_request ? "" : ": compaction removes records");
+                                seen->last_offset_delta, explanation);
     }
     if ((problems & KAFKA_BATCH_MAX_TIMESTAMP_TOO_LOW) != 0) {
         kafka_expert_add_format(pinfo, items->max_timestamp, &ei_kafka_max_timestamp,

@@ -40,13 +40,42 @@ static bool is_decoder_limitation(enum kafka_decompress_error error)
            error == KAFKA_DECOMPRESS_WINDOW || error == KAFKA_DECOMPRESS_MEMORY;
 }
 
+/* Reports that the output would exceed the `limit` bytes that the preferences leave for it. */
+static void report_limit(packet_info *pinfo, proto_item *item, size_t limit)
+{
+    if (limit > 0) {
+        kafka_expert_add_format(pinfo, item, &ei_kafka_decompress_limit,
+                                "Not decompressed: exceeds the %zu bytes available under the preferences "
+                                "kafka.max_decompressed_batch and kafka.max_decompressed_packet",
+                                limit);
+    } else {
+        kafka_expert_add_format(pinfo, item, &ei_kafka_decompress_limit,
+                                "Not decompressed: the limit set by the preferences kafka.max_decompressed_batch "
+                                "and kafka.max_decompressed_packet is exhausted");
+    }
+}
+
+static void report_corruption(packet_info *pinfo, proto_item *item, enum kafka_codec codec,
+                              const struct kafka_decompress_result *result)
+{
+    const char *detail = "";
+
+    if (result->detail != NULL) {
+        detail = wmem_strdup_printf(pinfo->pool, " (%s)", result->detail);
+    }
+    kafka_expert_add_format(pinfo, item, &ei_kafka_decompress, "%s at byte %zu of the %s data%s",
+                            kafka_decompress_error_text(result->error), result->error_offset, kafka_codec_name(codec),
+                            detail);
+}
+
 static void report_result(const struct kafka_records_view *view, proto_item *item, enum kafka_codec codec,
                           const struct kafka_decompress_result *result, size_t limit, bool is_truncated)
 {
     packet_info *pinfo = view->show->pinfo;
-
     /* Truncation is reported elsewhere, and truncated input can cause any data error. */
-    switch (is_truncated && !is_decoder_limitation(result->error) ? KAFKA_DECOMPRESS_NONE : result->error) {
+    bool is_ignored = is_truncated && !is_decoder_limitation(result->error);
+
+    switch (is_ignored ? KAFKA_DECOMPRESS_NONE : result->error) {
     case KAFKA_DECOMPRESS_NONE:
         break;
     case KAFKA_DECOMPRESS_TRUNCATED:
@@ -59,13 +88,7 @@ static void report_result(const struct kafka_records_view *view, proto_item *ite
                                 (int)codec);
         break;
     case KAFKA_DECOMPRESS_LIMIT:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_decompress_limit,
-                                limit > 0
-                                    ? "Not decompressed: exceeds the %zu bytes available under the preferences "
-                                      "kafka.max_decompressed_batch and kafka.max_decompressed_packet"
-                                    : "Not decompressed: the limit set by the preferences kafka.max_decompressed_batch "
-                                      "and kafka.max_decompressed_packet is exhausted",
-                                limit);
+        report_limit(pinfo, item, limit);
         break;
     case KAFKA_DECOMPRESS_WINDOW:
     case KAFKA_DECOMPRESS_MEMORY:
@@ -73,10 +96,7 @@ static void report_result(const struct kafka_records_view *view, proto_item *ite
                                 kafka_decompress_error_text(result->error));
         break;
     default:
-        kafka_expert_add_format(pinfo, item, &ei_kafka_decompress, "%s at byte %zu of the %s data%s%s%s",
-                                kafka_decompress_error_text(result->error), result->error_offset,
-                                kafka_codec_name(codec), result->detail != NULL ? " (" : "",
-                                result->detail != NULL ? result->detail : "", result->detail != NULL ? ")" : "");
+        report_corruption(pinfo, item, codec, result);
         break;
     }
     if ((result->notes & KAFKA_DECOMPRESS_NOTE_LZ4_OLD_CHECKSUM) != 0) {

@@ -217,6 +217,15 @@ static void append_label(const struct kafka_records_view *view, proto_item *item
     }
 }
 
+/* Returns whether a produced record has a format that the version of its request does not allow. */
+static bool has_forbidden_magic(const struct kafka_records_view *view, const struct kafka_legacy_record *record)
+{
+    if (view->rules == NULL || !view->show->is_request || record->parts <= KAFKA_LEGACY_MAGIC) {
+        return false;
+    }
+    return record->magic < view->rules->min_magic || record->magic > view->rules->max_magic;
+}
+
 static void check_record(const struct kafka_records_view *view, const struct kafka_legacy_record *record,
                          proto_item *item)
 {
@@ -229,8 +238,7 @@ static void check_record(const struct kafka_records_view *view, const struct kaf
         kafka_expert_add_format(pinfo, item, &ei_kafka_truncated_batch, "Truncated message: %zu of %zu bytes captured",
                                 record->captured, record->total_size);
     }
-    if (view->rules != NULL && record->parts > KAFKA_LEGACY_MAGIC && view->show->is_request &&
-        (record->magic < view->rules->min_magic || record->magic > view->rules->max_magic)) {
+    if (has_forbidden_magic(view, record)) {
         kafka_expert_add_format(pinfo, item, &ei_kafka_magic_not_allowed,
                                 "Magic %d is not allowed in API version %d (allowed: %d to %d)", record->magic,
                                 view->show->decoded.version, view->rules->min_magic, view->rules->max_magic);
@@ -322,6 +330,26 @@ static void report_wrapper_problems(const struct kafka_records_view *view, const
     }
 }
 
+/* Shows bytes inside a wrapper that are not a legacy record. `is_complete` refers to the decompression. */
+static void show_malformed_inner(struct kafka_records_view *view, const struct kafka_record_set_entry *entry,
+                                 bool is_complete)
+{
+    proto_item *item = view->item;
+
+    if (view->tree != NULL && kafka_is_wanted(view->show, hf_kafka_undecoded)) {
+        item = kafka_add_raw_records(view, hf_kafka_undecoded, entry->offset, entry->captured);
+    }
+    /* After incomplete decompression, an incomplete record is not a separate error. */
+    if (!is_complete) {
+        return;
+    }
+    const char *reason = "the data ends within its header";
+    if (entry->error != KAFKA_RECORD_ERROR_NONE) {
+        reason = kafka_record_error_text(entry->error);
+    }
+    kafka_expert_add_format(view->show->pinfo, item, &ei_kafka_bad_batch, "Malformed inner message: %s", reason);
+}
+
 /* Shows the inner records of a wrapper. Like Kafka, does not descend into nested wrappers. */
 static void show_inner(struct kafka_records_view *view, const struct kafka_legacy_record *outer, proto_item *item)
 {
@@ -389,17 +417,7 @@ static void show_inner(struct kafka_records_view *view, const struct kafka_legac
                 check_omitted(&inner_view, &entry.legacy_record);
             }
         } else {
-            proto_item *raw_item = inner_view.item;
-            if (inner_view.tree != NULL && kafka_is_wanted(inner_view.show, hf_kafka_undecoded)) {
-                raw_item = kafka_add_raw_records(&inner_view, hf_kafka_undecoded, entry.offset, entry.captured);
-            }
-            /* After incomplete decompression, an incomplete record is not a separate error. */
-            if (is_complete) {
-                kafka_expert_add_format(inner_view.show->pinfo, raw_item, &ei_kafka_bad_batch,
-                                        "Malformed inner message: %s",
-                                        entry.error != KAFKA_RECORD_ERROR_NONE ? kafka_record_error_text(entry.error)
-                                                                               : "the data ends within its header");
-            }
+            show_malformed_inner(&inner_view, &entry, is_complete);
         }
     }
 }
@@ -420,7 +438,8 @@ void kafka_show_legacy_record(const struct kafka_records_view *outer, const stru
     proto_item *item = show_record(&view, &ref, is_wrapper);
     kafka_mark_rejection(view.show, item, view.rejection);
     /* Inner records also have header fields and checksums. */
-    if (is_wrapper && has_value && (view.wants.records || view.wants.headers || view.wants.checksums)) {
+    bool wants_inner = view.wants.records || view.wants.headers || view.wants.checksums;
+    if (is_wrapper && has_value && wants_inner) {
         show_inner(&view, record, item);
     }
 }

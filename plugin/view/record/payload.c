@@ -146,7 +146,8 @@ proto_item *kafka_add_payload(const struct kafka_records_view *view, const struc
     proto_item *item = NULL;
 
     kafka_add_payload_length(view, field->label, payload->offset, value);
-    if (is_text ? kafka_view_wants_hidden(view, field->field) : kafka_view_wants(view, field->field)) {
+    bool wants_bytes = is_text ? kafka_view_wants_hidden(view, field->field) : kafka_view_wants(view, field->field);
+    if (wants_bytes) {
         item = proto_tree_add_bytes_with_length(view->tree, *field->hf, view->tvb, (int)value->offset,
                                                 (int)payload->item_length, payload->bytes, (int)value->length);
     }
@@ -183,7 +184,7 @@ static void append_preview(struct kafka_text *text, const char *prefix, const st
         return;
     }
     char digits[2 * MAX_PREVIEW_BYTES + 1];
-    *bytes_to_hexstr(digits, bytes, length < MAX_PREVIEW_BYTES ? length : MAX_PREVIEW_BYTES) = '\0';
+    *bytes_to_hexstr(digits, bytes, MIN(length, MAX_PREVIEW_BYTES)) = '\0';
     kafka_text_string(text, digits);
     kafka_text_string(text, length > MAX_PREVIEW_BYTES ? KAFKA_ELLIPSIS : "");
 }

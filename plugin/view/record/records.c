@@ -90,24 +90,37 @@ static void show_batch_tail(const struct kafka_records_view *view, size_t offset
 }
 
 /*
+ * Returns whether the bytes at `cursor` are empty or start with a batch. `verified` is positioned at the first batch
+ * with a valid checksum, or is NULL if there is none. That must be this batch or the one directly after it.
+ */
+static bool is_at_batch_boundary(struct kafka_cursor cursor, const struct kafka_cursor *verified)
+{
+    struct kafka_record_set_entry entry;
+
+    if (kafka_record_set_next(&cursor, &entry) == KAFKA_ITEM_END) {
+        return true;
+    }
+    if (entry.kind != KAFKA_ENTRY_BATCH) {
+        return false;
+    }
+    return verified == NULL || verified->offset <= entry.offset || verified->offset == cursor.offset;
+}
+
+/*
  * FetchSnapshot splits a snapshot at arbitrary bytes. Advances the cursor to the first batch that starts in this part.
  */
 static void skip_batch_tail(const struct kafka_records_view *view, struct kafka_cursor *cursor)
 {
-    struct kafka_cursor probe = *cursor;
     struct kafka_cursor next = *cursor;
-    struct kafka_record_set_entry entry;
     bool is_found = kafka_parser_find_batch(&view->budget->read, &next, cursor->limit);
-    bool is_batch =
-        kafka_record_set_next(&probe, &entry) == KAFKA_ITEM_END ||
-        (entry.kind == KAFKA_ENTRY_BATCH && (!is_found || next.offset <= entry.offset || next.offset == probe.offset));
 
-    if (!is_batch) {
-        size_t end = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
-        size_t start = cursor->offset;
-        cursor->offset = is_found ? next.offset : end;
-        show_batch_tail(view, start, cursor->offset - start);
+    if (is_at_batch_boundary(*cursor, is_found ? &next : NULL)) {
+        return;
     }
+    size_t start = cursor->offset;
+    size_t end = MIN(cursor->limit, cursor->captured);
+    cursor->offset = is_found ? next.offset : end;
+    show_batch_tail(view, start, cursor->offset - start);
 }
 
 /* Shows an entry whose declared length overlaps the next valid batch. */
@@ -179,6 +192,26 @@ struct tally {
     bool may_have_control;
 };
 
+static void tally_batch(struct tally *tally, const uint8_t *data, const struct kafka_batch *batch)
+{
+    struct kafka_record_set_summary *summary = &tally->summary;
+    uint64_t count = batch->record_count > 0 ? (uint64_t)batch->record_count : 0;
+
+    if (summary->entries == 0) {
+        summary->first_offset = batch->base_offset;
+    }
+    summary->last_offset = kafka_batch_last_offset(batch);
+    if ((batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0) {
+        summary->control_type = kafka_control_batch_type(data, batch);
+        summary->control_records += count;
+        tally->may_have_control = true;
+    } else {
+        summary->records += count;
+    }
+    summary->entries++;
+    summary->batches++;
+}
+
 /* Adds an entry header to the tally. After an invalid entry, resynchronization may still find a control batch. */
 static void tally_entry(struct tally *tally, const struct kafka_cursor *cursor,
                         const struct kafka_record_set_entry *entry)
@@ -188,19 +221,7 @@ static void tally_entry(struct tally *tally, const struct kafka_cursor *cursor,
     if (entry->status == KAFKA_ITEM_PARTIAL) {
         summary->has_partial = true;
     } else if (entry->kind == KAFKA_ENTRY_BATCH && kafka_batch_has_header(&entry->batch)) {
-        if (summary->entries == 0) {
-            summary->first_offset = entry->batch.base_offset;
-        }
-        summary->last_offset = kafka_batch_last_offset(&entry->batch);
-        if ((entry->batch.attributes & KAFKA_ATTRIBUTE_CONTROL) != 0) {
-            summary->control_type = kafka_control_batch_type(cursor->data, &entry->batch);
-            summary->control_records += entry->batch.record_count > 0 ? (uint64_t)entry->batch.record_count : 0;
-        } else {
-            summary->records += entry->batch.record_count > 0 ? (uint64_t)entry->batch.record_count : 0;
-        }
-        summary->entries++;
-        summary->batches++;
-        tally->may_have_control = tally->may_have_control || (entry->batch.attributes & KAFKA_ATTRIBUTE_CONTROL) != 0;
+        tally_batch(tally, cursor->data, &entry->batch);
     } else if (entry->kind == KAFKA_ENTRY_LEGACY_RECORD && entry->legacy_record.parts > KAFKA_LEGACY_ATTRIBUTES) {
         if (summary->entries == 0) {
             summary->first_offset = entry->legacy_record.offset;
@@ -215,10 +236,12 @@ static void tally_entry(struct tally *tally, const struct kafka_cursor *cursor,
     }
     if (entry->status != KAFKA_ITEM_PARTIAL && kafka_entry_has_header(entry) && !kafka_entry_is_control(entry)) {
         const char *codec = kafka_codec_name(kafka_attributes_codec(kafka_entry_attributes(entry)));
-        summary->codec = summary->codec == NULL || summary->codec == codec ? codec : "mixed compression";
+        bool is_mixed = summary->codec != NULL && summary->codec != codec;
+        summary->codec = is_mixed ? "mixed compression" : codec;
     }
-    tally->may_have_control =
-        tally->may_have_control || (entry->status != KAFKA_ITEM_COMPLETE && entry->status != KAFKA_ITEM_TRUNCATED);
+    if (entry->status != KAFKA_ITEM_COMPLETE && entry->status != KAFKA_ITEM_TRUNCATED) {
+        tally->may_have_control = true;
+    }
 }
 
 static enum kafka_item_status next_entry(const struct kafka_records_view *view, struct kafka_cursor *cursor,
@@ -366,7 +389,37 @@ static void find_topic_wants(struct kafka_records_view *view)
         view->wants.internal =
             view->tree != NULL && (view->wants.visible || view->show->wants_expert || kafka_wants_internal_records());
     }
-    view->wants.records = view->wants.records || view->wants.internal || view->payloads.any;
+    if (view->wants.internal || view->payloads.any) {
+        view->wants.records = true;
+    }
+}
+
+/* Adds a record set to the message's summary: its `totals`, the records of an internal topic, and the statuses. */
+static void add_to_summary(const struct kafka_records_view *view, const struct kafka_cursor *record_set,
+                           struct kafka_record_set_summary totals)
+{
+    struct kafka_show *show = view->show;
+    char buffer[KAFKA_RECORD_SUMMARY_SIZE - sizeof ": " + KAFKA_TEXT_MIN_RESERVE];
+    struct kafka_text record_summary;
+    const struct kafka_logged_record first = {
+        .topic = kafka_internal_topic_find(kafka_capture->model->topic_ids, &view->topic_partition->topic),
+        .partition = view->topic_partition->partition,
+        .offset = kafka_carries_log_offsets(show) ? 0 : -1,
+    };
+
+    if (first.topic != NULL && !show->summary->has_record_summary) {
+        kafka_text_init_list(&record_summary, buffer, sizeof buffer, KAFKA_TEXT_MIN_RESERVE);
+        kafka_record_summary_format_set(&record_summary, &first, record_set);
+        totals.record_summary = &record_summary;
+    }
+    char statuses[KAFKA_LINE_SIZE];
+    struct kafka_text text;
+    kafka_text_init(&text, statuses, sizeof statuses);
+    if (view->set != NULL) {
+        kafka_status_summarize(&text, show->pinfo, view->set);
+    }
+    totals.statuses = statuses;
+    kafka_summary_add_records(show->summary, &totals);
 }
 
 void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item *item,
@@ -405,8 +458,9 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
         view.wants.control = kafka_wants_control_values();
     }
     /* The first pass knows nothing about produced records. */
-    if (value->length > 0 && (!show->is_request || show->pinfo->fd->visited) &&
-        (show->summary != NULL || is_anything_wanted(&view.wants))) {
+    bool is_tracked = !show->is_request || show->pinfo->fd->visited;
+    bool wants_statuses = show->summary != NULL || is_anything_wanted(&view.wants);
+    if (value->length > 0 && is_tracked && wants_statuses) {
         view.set = kafka_status_find_set(show, value->offset);
     }
     if (is_anything_wanted(&view.wants)) {
@@ -422,25 +476,6 @@ void kafka_show_record_set(struct kafka_show *show, proto_tree *tree, proto_item
         }
     }
     if (show->summary != NULL) {
-        char buffer[KAFKA_RECORD_SUMMARY_SIZE - sizeof ": " + KAFKA_TEXT_MIN_RESERVE];
-        struct kafka_text record_summary;
-        const struct kafka_logged_record first = {
-            .topic = kafka_internal_topic_find(kafka_capture->model->topic_ids, &partition->topic),
-            .partition = partition->partition,
-            .offset = kafka_carries_log_offsets(show) ? 0 : -1,
-        };
-        if (first.topic != NULL && !show->summary->has_record_summary) {
-            kafka_text_init_list(&record_summary, buffer, sizeof buffer, KAFKA_TEXT_MIN_RESERVE);
-            kafka_record_summary_format_set(&record_summary, &first, &record_set);
-            tally.summary.record_summary = &record_summary;
-        }
-        char statuses[KAFKA_LINE_SIZE];
-        struct kafka_text text;
-        kafka_text_init(&text, statuses, sizeof statuses);
-        if (view.set != NULL) {
-            kafka_status_summarize(&text, show->pinfo, view.set);
-        }
-        tally.summary.statuses = statuses;
-        kafka_summary_add_records(show->summary, &tally.summary);
+        add_to_summary(&view, &record_set, tally.summary);
     }
 }

@@ -93,7 +93,9 @@ static void append_counts(struct kafka_text *text, packet_info *pinfo, const str
     for (kafka_entries_init(&entries, set, &parser); kafka_entries_next(&entries);) {
         if (may_differ(&entries)) {
             kafka_entries_count(&entries, false, count_range, counts);
-            is_exact = is_exact && entries.result == KAFKA_READ_OK;
+            if (entries.result != KAFKA_READ_OK) {
+                is_exact = false;
+            }
         }
     }
     kafka_buffer_free(&parser.buffer);
@@ -114,7 +116,10 @@ static void append_redelivery(struct kafka_text *text, const struct kafka_record
 
     for (uint32_t i = 0; i < kafka_list_count(set->ranges); i++) {
         const struct kafka_status_range *range = wmem_array_index(set->ranges, i);
-        max = range->delivery_count > (max != NULL ? max->delivery_count : 1) ? range : max;
+        bool is_redelivery = range->delivery_count > 1;
+        if (is_redelivery && (max == NULL || range->delivery_count > max->delivery_count)) {
+            max = range;
+        }
     }
     if (max == NULL) {
         return;

@@ -235,6 +235,24 @@ static void append_number(struct kafka_text *line, const struct kafka_field *fie
     }
 }
 
+/* Appends a UUID, or the topic's name if it is a known topic ID. */
+static void append_uuid(struct kafka_text *line, const struct kafka_field *field, const uint8_t *uuid)
+{
+    const struct kafka_topic_name *topic = NULL;
+    char text[KAFKA_UUID_TEXT_SIZE];
+
+    if (field->meaning == KAFKA_MEANING_TOPIC_ID) {
+        topic = kafka_topic_ids_find(kafka_capture->model->topic_ids, uuid);
+    }
+    if (topic != NULL) {
+        kafka_text_string(line, topic->name);
+        kafka_text_string(line, kafka_topic_name_suffix(topic));
+    } else {
+        kafka_uuid_to_text(uuid, text);
+        kafka_text_string(line, text);
+    }
+}
+
 static void append_value(const struct formatter *formatter, const struct slot *slot)
 {
     struct kafka_text *line = formatter->line;
@@ -252,14 +270,7 @@ static void append_value(const struct formatter *formatter, const struct slot *s
     } else if (field->type == KAFKA_TYPE_STRING) {
         append_text(line, (const char *)formatter->data + slot->leaf.value.offset, slot->leaf.value.length);
     } else if (field->type == KAFKA_TYPE_UUID) {
-        struct kafka_topic_ref id = {formatter->data + slot->leaf.value.offset, slot->leaf.value.length, true};
-        char text[KAFKA_UUID_TEXT_SIZE];
-        const struct kafka_topic_name *topic = field->meaning == KAFKA_MEANING_TOPIC_ID
-                                                   ? kafka_topic_ids_find(kafka_capture->model->topic_ids, id.bytes)
-                                                   : NULL;
-        kafka_uuid_to_text(id.bytes, text);
-        kafka_text_string(line, topic != NULL ? topic->name : text);
-        kafka_text_string(line, topic != NULL ? kafka_topic_name_suffix(topic) : "");
+        append_uuid(line, field, formatter->data + slot->leaf.value.offset);
     } else {
         if (field == formatter->changed) {
             append_number(line, field, formatter->previous_value);
@@ -295,8 +306,11 @@ static bool has_all_fields(struct formatter *formatter, const char *text)
 {
     for (; *text != ']'; text++) {
         size_t length = *text == '{' ? strcspn(text + 1, "}") : 0;
-        const struct slot *slot = length > 0 ? find_slot(formatter, text + 1, length) : NULL;
-        if (length > 0 && (slot == NULL || slot->field == NULL)) {
+        if (length == 0) {
+            continue;
+        }
+        const struct slot *slot = find_slot(formatter, text + 1, length);
+        if (slot == NULL || slot->field == NULL) {
             return false;
         }
     }

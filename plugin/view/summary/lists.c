@@ -74,12 +74,26 @@ static void append_lowercase(struct kafka_text *line, const char *label)
     }
 }
 
+/* Returns whether a top-level array appears as a count, because the summary will not name its elements. */
+static bool should_show_count(const struct kafka_summary *summary, const struct kafka_field *field, int32_t count)
+{
+    if (count == 0) {
+        return field->meaning == KAFKA_MEANING_BROKERS;
+    }
+    if (summary->list_elements) {
+        return false;
+    }
+    return field->meaning == KAFKA_MEANING_ACTION || !has_named_elements(field);
+}
+
 void kafka_summary_on_array(struct kafka_summary *summary, const struct kafka_field *field, int32_t count,
                             unsigned depth, int16_t version)
 {
     summary->array_count = count;
     if (depth != 0) {
-        summary->show_details = summary->show_details && count <= MAX_DETAILED;
+        if (count > MAX_DETAILED) {
+            summary->show_details = false;
+        }
         return;
     }
     summary->show_details = count <= MAX_DETAILED;
@@ -101,9 +115,7 @@ void kafka_summary_on_array(struct kafka_summary *summary, const struct kafka_fi
         kafka_text_begin(&summary->line);
         kafka_text_string(&summary->line, field->meaning == KAFKA_MEANING_REVOKED ? ", revoked" : ", stops fetching");
         summary->verb_end = summary->line.used;
-    } else if (count == 0 ? field->meaning == KAFKA_MEANING_BROKERS
-                          : !summary->list_elements &&
-                                (field->meaning == KAFKA_MEANING_ACTION || !has_named_elements(field))) {
+    } else if (should_show_count(summary, field, count)) {
         kafka_text_labeled(&summary->line, ", ", count);
         kafka_text_string(&summary->line, " ");
         append_lowercase(&summary->line,

@@ -39,13 +39,19 @@ void kafka_append_record_counts(struct kafka_text *text, const struct kafka_reco
 /* Appends the offset range. For a truncated record set only the first offset is known. */
 static void append_offset_range(struct kafka_summary *summary, const struct kafka_record_set_summary *records)
 {
-    bool is_single = records->first_offset == records->last_offset;
+    struct kafka_text *line = &summary->line;
 
-    kafka_text_string(&summary->line, records->is_truncated ? " from " : is_single ? " at " : " ");
-    kafka_text_number(&summary->line, records->first_offset);
-    if (!is_single && !records->is_truncated) {
-        kafka_text_string(&summary->line, "\xe2\x80\x93");
-        kafka_text_number(&summary->line, records->last_offset);
+    if (records->is_truncated) {
+        kafka_text_string(line, " from ");
+        kafka_text_number(line, records->first_offset);
+    } else if (records->first_offset == records->last_offset) {
+        kafka_text_string(line, " at ");
+        kafka_text_number(line, records->first_offset);
+    } else {
+        kafka_text_string(line, " ");
+        kafka_text_number(line, records->first_offset);
+        kafka_text_string(line, "\xe2\x80\x93");
+        kafka_text_number(line, records->last_offset);
     }
 }
 

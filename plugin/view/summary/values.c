@@ -374,14 +374,18 @@ void kafka_summary_on_list_offsets_timestamp(struct kafka_summary *summary, cons
 void kafka_summary_on_broker(struct kafka_summary *summary, const struct kafka_leaf *leaf, size_t captured _U_,
                              unsigned depth)
 {
+    if (leaf->integer < 0) {
+        return;
+    }
     /* Messages contain many broker IDs. Show only the subject of the message or of the current element. */
-    if (leaf->integer >= 0 && ((depth == 0 && leaf->field->meaning == KAFKA_MEANING_SUBJECT_BROKER) ||
-                               (depth == 1 && summary->list_elements && leaf->index < 0))) {
+    bool is_message_subject = depth == 0 && leaf->field->meaning == KAFKA_MEANING_SUBJECT_BROKER;
+    bool is_element_subject = depth == 1 && summary->list_elements && leaf->index < 0;
+    if (is_message_subject || is_element_subject) {
         kafka_summary_close_partitions(summary);
         kafka_text_labeled(&summary->line, ", broker ", leaf->integer);
         summary->broker_end = summary->line.used;
         kafka_summary_end_subject(summary, depth);
-    } else if (leaf->integer >= 0 && depth <= 1 && strcmp(leaf->field->name, "ReplicaId") == 0) {
+    } else if (depth <= 1 && strcmp(leaf->field->name, "ReplicaId") == 0) {
         kafka_summary_close_partitions(summary);
         kafka_text_labeled(&summary->line, ", follower ", leaf->integer);
     }
@@ -460,7 +464,10 @@ void kafka_summary_on_host(struct kafka_summary *summary, const struct kafka_lea
 void kafka_summary_on_port(struct kafka_summary *summary, const struct kafka_leaf *leaf, size_t captured _U_,
                            unsigned depth)
 {
-    if ((depth == 0 || summary->has_coordinator_key || (depth == 1 && summary->list_elements)) && leaf->integer > 0) {
+    bool is_in_listed_element = depth == 1 && summary->list_elements;
+    bool is_address_shown = depth == 0 || summary->has_coordinator_key || is_in_listed_element;
+
+    if (is_address_shown && leaf->integer > 0) {
         kafka_text_labeled(&summary->line, ":", leaf->integer);
     }
 }
