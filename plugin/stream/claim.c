@@ -81,8 +81,13 @@ static bool may_be_early_response(const struct kafka_call *call)
     int32_t length;
     enum kafka_match match = kafka_probe_length(call, 0, &length);
 
-    return kafka_lacks_requests(call) && call->data[0] == 0 &&
-           (match == KAFKA_MATCH_UNSURE || (match == KAFKA_MATCH_YES && !kafka_violates_schema(call, 0, length)));
+    if (!kafka_lacks_requests(call) || call->data[0] != 0) {
+        return false;
+    }
+    if (match != KAFKA_MATCH_YES) {
+        return match == KAFKA_MATCH_UNSURE;
+    }
+    return !kafka_violates_schema(call, 0, length);
 }
 
 bool kafka_is_first_message(const struct kafka_call *call)
@@ -93,8 +98,10 @@ bool kafka_is_first_message(const struct kafka_call *call)
     if (call->connection->first_frame != 0) {
         return true;
     }
-    return call->to_broker ? should_claim_stream_start(call) || starts_with_faulty_request(call)
-                           : may_be_early_response(call);
+    if (call->to_broker) {
+        return should_claim_stream_start(call) || starts_with_faulty_request(call);
+    }
+    return may_be_early_response(call);
 }
 
 bool kafka_should_claim(struct kafka_call *call)
@@ -110,10 +117,15 @@ bool kafka_should_claim(struct kafka_call *call)
     if (call->direction->sync != KAFKA_SYNC_LOST) {
         return true;
     }
-    bool is_found =
-        kafka_search(call, 0, call->at_segment_start ? KAFKA_HINT_SEGMENT : KAFKA_HINT_NONE, &unsure) < call->length;
+    bool is_found = kafka_search(call, 0, kafka_hint_at(call, 0), &unsure) < call->length;
     call->probe_count = 0;
+    if (is_found) {
+        return true;
+    }
     /* Zeros that overtake the client's first bytes may be the padding of a TLS hello. */
-    bool early = flow != NULL && flow->syn.frame != 0 && flow->tcp->turns == 1 && kafka_tcp_lacks(flow, flow->sent);
-    return is_found || (unsure < call->length && call->length <= KAFKA_TINY_SEGMENT && kafka_can_wait(call) && !early);
+    if (flow != NULL && flow->syn.frame != 0 && flow->tcp->turns == 1 && kafka_tcp_lacks(flow, flow->sent)) {
+        return false;
+    }
+    bool may_begin_message = unsure < call->length;
+    return may_begin_message && call->length <= KAFKA_TINY_SEGMENT && kafka_can_wait(call);
 }

@@ -58,9 +58,10 @@ static uint32_t sequence_of(const struct kafka_call *call, const struct tcpinfo 
     uint32_t end;
 
     /* Inside a tunnel, only differences between the reported numbers are reliable. */
-    return kafka_tcp_hook_payload_end(call->pinfo, &end)
-               ? end + (reported - tcp->nxtseq)
-               : kafka_tcp_absolute_sequence(call->connection, call->pinfo, reported);
+    if (kafka_tcp_hook_payload_end(call->pinfo, &end)) {
+        return end + (reported - tcp->nxtseq);
+    }
+    return kafka_tcp_absolute_sequence(call->connection, call->pinfo, reported);
 }
 
 static struct kafka_call new_call(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
@@ -94,8 +95,9 @@ static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const st
         call.sequence = sequence_of(&call, tcp);
         call.segment_sequence = call.sequence;
         /* A file of exported PDUs has the segments and their sequence numbers, but no TCP header. */
-        call.can_reassemble =
-            call.can_reassemble || (!proto_is_frame_protocol(pinfo->layers, "tcp") && kafka_tcp_reassembles());
+        if (!call.can_reassemble && !proto_is_frame_protocol(pinfo->layers, "tcp")) {
+            call.can_reassemble = kafka_tcp_reassembles();
+        }
     }
     kafka_find_client(&call);
     bool is_kafka = tcp != NULL ? kafka_plaintext_dissect(&call) : dissect_in_order(&call);

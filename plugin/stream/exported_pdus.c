@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Each exported packet has the usual tags for its endpoints, and TCP's tag with its sequence numbers. At layer 7, that
- * tag holds what a reader cannot derive without the TCP headers:
+ * tag holds what the dissector cannot derive without the TCP headers:
  * - the sequence number is that of the message's first byte, also in its later packets;
  * - the acknowledgment number identifies the connection, because ports are reused;
  * - PSH marks the last packet of a message;
@@ -101,7 +101,9 @@ static void add_packets(wmem_array_t *packets, packet_info *pinfo, bool is_layer
                                  : tvb_new_subset_length(message, (int)offset, PART_SIZE);
         info.seq = is_layer_4 ? start + offset : start;
         info.nxtseq = start + offset + tvb_reported_length(part);
-        info.flags |= is_last ? LAST_PART : 0;
+        if (is_last) {
+            info.flags |= LAST_PART;
+        }
         wmem_array_append(packets, new_packet(pinfo, dissector, part, info), 1);
     }
 }

@@ -62,8 +62,7 @@ static bool is_certain_request(tvbuff_t *tvb, size_t offset)
         return false;
     }
     size_t end = start + length;
-    struct kafka_cursor bytes = {
-        .data = data, .offset = start, .limit = end, .captured = end < captured ? end : captured};
+    struct kafka_cursor bytes = {.data = data, .offset = start, .limit = end, .captured = MIN(end, captured)};
     /* A request without a client ID must end exactly at the end of the packet. */
     return kafka_request_is_unambiguous(&bytes) &&
            (kafka_request_has_client_id(&bytes) || end == tvb_reported_length(tvb));
@@ -83,7 +82,8 @@ static bool claim_by_request(tvbuff_t *tvb, packet_info *pinfo)
      * built-in PROXY dissector is the caller, it must see this frame again in later passes, so start at the next one.
      */
     bool via_proxy = kafka_proxy_is_caller(pinfo);
-    conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), pinfo->num + via_proxy, tcp_handle);
+    uint32_t first_frame = via_proxy ? pinfo->num + 1 : pinfo->num;
+    conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), first_frame, tcp_handle);
     const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
     if (!via_proxy && flow != NULL && flow->tcp->held_frame != 0) {
         conversation_set_dissector_from_frame_number(kafka_conversation_get(pinfo), flow->tcp->held_frame, tcp_handle);
@@ -102,15 +102,39 @@ static dissector_handle_t select_by_port(const struct kafka_tcp_flow *client)
 {
     dissector_handle_t by_client = dissector_get_uint_handle(tcp_ports, client->sender.port);
     dissector_handle_t by_server = dissector_get_uint_handle(tcp_ports, kafka_tcp_peer(client)->sender.port);
-    bool server_wins = MAX(client->syn.frame, kafka_tcp_peer(client)->syn.frame) != 0 &&
-                       by_client == dissector_get_default_uint_handle("tcp.port", client->sender.port);
 
-    return by_server != NULL && (server_wins || by_client == NULL || by_client == tcp_handle) ? by_server : by_client;
+    if (by_server == NULL) {
+        return by_client;
+    }
+    if (by_client == NULL || by_client == tcp_handle) {
+        return by_server;
+    }
+    bool has_handshake = client->syn.frame != 0 || kafka_tcp_peer(client)->syn.frame != 0;
+    bool is_user_choice = by_client != dissector_get_default_uint_handle("tcp.port", client->sender.port);
+    return has_handshake && !is_user_choice ? by_server : by_client;
 }
 
 bool kafka_heuristics_may_claim(uint16_t server_port)
 {
     return dissector_get_uint_handle(tcp_ports, server_port) == NULL && kafka_heuristic_is_enabled("kafka_tcp");
+}
+
+/* Returns whether the connection has carried TLS, or `tvb` starts with a TLS record. */
+static bool is_tls(const struct kafka_tcp *tcp, tvbuff_t *tvb)
+{
+    unsigned captured = tvb_captured_length(tvb);
+
+    return tcp->has_tls_handshake || tcp->has_tls_data ||
+           kafka_is_tls_record(tvb_get_ptr(tvb, 0, (int)captured), captured);
+}
+
+/* Returns whether a segment of the client's first data was captured before the bytes that precede it. */
+static bool overtakes_stream_start(const struct kafka_tcp_flow *flow)
+{
+    bool is_first_turn = flow == flow->tcp->client && flow->syn.frame != 0 && flow->tcp->turns == 1;
+
+    return is_first_turn && flow->segment_end <= MAX_HELD_BYTES &&
+           kafka_tcp_lacks(flow, (struct kafka_tcp_span){0, flow->segment_end});
 }
 
 bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
@@ -126,20 +150,21 @@ bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
         tcp->has_tls_handshake = tcp->has_tls_data = false;
         return true;
     }
-    if (is_unread && !tcp->has_tls_handshake && !tcp->has_tls_data &&
-        !kafka_is_tls_record(tvb_get_ptr(tvb, 0, (int)tvb_captured_length(tvb)), tvb_captured_length(tvb))) {
+    if (is_unread && !is_tls(tcp, tvb)) {
         dissector_handle_t assigned = conversation_get_dissector(kafka_conversation_get(pinfo), pinfo->num);
         /* The built-in PROXY dissector keeps the conversation, but would have passed the payload on. */
         if (kafka_proxy_is_builtin(assigned)) {
             assigned = NULL;
         }
-        if (tcp->candidate != NULL || assigned == tcp_handle ||
-            (assigned == NULL && may_claim && (by_port != NULL || claim_by_request(tvb, pinfo)))) {
+        if (tcp->candidate != NULL || assigned == tcp_handle) {
+            return true;
+        }
+        bool is_available = assigned == NULL && may_claim;
+        if (is_available && (by_port == tcp_handle || claim_by_request(tvb, pinfo))) {
             return true;
         }
     }
-    if (may_claim && flow == tcp->client && flow->syn.frame != 0 && tcp->turns == 1 &&
-        flow->segment_end <= MAX_HELD_BYTES && kafka_tcp_lacks(flow, (struct kafka_tcp_span){0, flow->segment_end})) {
+    if (may_claim && overtakes_stream_start(flow)) {
         kafka_plaintext_hold(tvb, pinfo, flow);
     }
     return false;
@@ -150,10 +175,16 @@ static bool is_translated_broker(const struct kafka_tcp_flow *server)
 {
     const struct kafka_tcp *tcp = server->tcp;
     const struct kafka_tcp *original = kafka_tcp_original(server)->tcp;
+    bool is_server = kafka_tcp_client_score(server) < 0;
+    bool is_translated = original->has_copy || tcp->is_redirected;
 
-    return kafka_tcp_client_score(server) < 0 && (original->has_copy || tcp->is_redirected) &&
-           (original->messages > 0 || kafka_is_configured_port(original->translated.port) ||
-            (tcp->is_redirected && kafka_is_configured_port(server->sender.port)));
+    if (!is_server || !is_translated) {
+        return false;
+    }
+    if (original->messages > 0 || kafka_is_configured_port(original->translated.port)) {
+        return true;
+    }
+    return tcp->is_redirected && kafka_is_configured_port(server->sender.port);
 }
 
 /* Returns whether a known broker sends this flow, and TCP's port table may fail to select this dissector for it. */
@@ -262,9 +293,15 @@ static bool is_early_response(tvbuff_t *tvb, packet_info *pinfo)
 {
     const struct kafka_tcp_flow *flow = kafka_tcp_hook_flow(pinfo);
 
-    return flow != NULL && flow->tls.order.is_on && !flow->tcp->is_decrypted &&
-           kafka_tcp_peer(flow) == flow->tcp->client &&
-           flow->tcp->client->acknowledged > flow->tcp->client->tls.order.delivered && has_kafka_messages(tvb, pinfo);
+    if (flow == NULL || !flow->tls.order.is_on || flow->tcp->is_decrypted) {
+        return false;
+    }
+    const struct kafka_tcp_flow *client = flow->tcp->client;
+    if (kafka_tcp_peer(flow) != client) {
+        return false;
+    }
+    bool lacks_request = client->acknowledged > client->tls.order.delivered;
+    return lacks_request && has_kafka_messages(tvb, pinfo);
 }
 
 static kafka_heuristic_result recognize_tls(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void *data)
@@ -327,10 +364,12 @@ static kafka_heuristic_result recognize_dcerpc_unless_kafka(tvbuff_t *tvb, packe
 static kafka_heuristic_result recognize_lbmsrs_unless_kafka(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,
                                                             void *data)
 {
-    bool may_be_kafka = tvb_captured_length(tvb) >= 3 && tvb_get_ntoh24(tvb, 0) == 0 && kafka_is_enabled() &&
-                        (has_kafka_framing(tvb) || kafka_tcp_missed_handshake(pinfo));
+    bool starts_with_zeros = tvb_captured_length(tvb) >= 3 && tvb_get_ntoh24(tvb, 0) == 0;
 
-    return !may_be_kafka && may_be_other_protocol(tvb, pinfo) && lbmsrs_heuristic(tvb, pinfo, tree, data);
+    if (starts_with_zeros && kafka_is_enabled() && (has_kafka_framing(tvb) || kafka_tcp_missed_handshake(pinfo))) {
+        return false;
+    }
+    return may_be_other_protocol(tvb, pinfo) && lbmsrs_heuristic(tvb, pinfo, tree, data);
 }
 
 void kafka_heuristics_handoff(dissector_handle_t tcp, dissector_handle_t stream)

@@ -237,7 +237,9 @@ void kafka_plaintext_hold(tvbuff_t *payload, packet_info *pinfo, struct kafka_tc
     call.data = tvb_get_ptr(payload, 0, (int)call.captured);
     call.sequence = flow->origin + (uint32_t)flow->segment_end - tvb_reported_length(payload);
     call.to_broker = call.has_sequence = call.can_reassemble = true;
-    flow->tcp->held_frame = flow->tcp->held_frame != 0 ? flow->tcp->held_frame : pinfo->num;
+    if (flow->tcp->held_frame == 0) {
+        flow->tcp->held_frame = pinfo->num;
+    }
     kafka_connection_set_client(call.connection, pinfo, true);
     add_segment(&call);
 }

@@ -87,15 +87,30 @@ static const char *header_text(tvbuff_t *tvb, packet_info *pinfo, const struct k
                               header->ports[0], header->ports[1]);
 }
 
+/* Returns whether the packet's payload can be the first bytes of the connection. `tcp` may be NULL. */
+static bool may_start_connection(struct kafka_connection *connection, packet_info *pinfo, const struct tcpinfo *tcp)
+{
+    uint32_t end;
+
+    if (kafka_proxy_is_at_start(connection, pinfo)) {
+        return true;
+    }
+    /* The first bytes may have been captured after later ones. */
+    if (tcp == NULL || !kafka_tcp_hook_payload_end(pinfo, &end)) {
+        return false;
+    }
+    return kafka_tcp_is_first_byte(connection, pinfo, end + tcp->seq - tcp->nxtseq);
+}
+
 size_t kafka_proxy_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp)
 {
     struct kafka_proxy_header header;
-    struct kafka_connection *connection = read_header(tvb, &header) > 0 ? kafka_connection_get(pinfo) : NULL;
-    uint32_t end;
 
-    if (connection == NULL || !(kafka_proxy_is_at_start(connection, pinfo) ||
-                                (tcp != NULL && kafka_tcp_hook_payload_end(pinfo, &end) &&
-                                 kafka_tcp_is_first_byte(connection, pinfo, end + tcp->seq - tcp->nxtseq)))) {
+    if (read_header(tvb, &header) == 0) {
+        return 0;
+    }
+    struct kafka_connection *connection = kafka_connection_get(pinfo);
+    if (connection == NULL || !may_start_connection(connection, pinfo, tcp)) {
         return 0;
     }
     if (!pinfo->fd->visited) {

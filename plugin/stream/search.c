@@ -15,22 +15,36 @@
 
 enum kafka_hint kafka_hint_at(const struct kafka_call *call, size_t offset)
 {
-    return (offset == 0 ? call->at_segment_start : offset == call->buffered) ? KAFKA_HINT_SEGMENT : KAFKA_HINT_NONE;
+    bool starts_segment = offset == 0 ? call->at_segment_start : offset == call->buffered;
+
+    return starts_segment ? KAFKA_HINT_SEGMENT : KAFKA_HINT_NONE;
+}
+
+/* Returns whether an anchor starts at `offset` and ends within the bytes that no earlier call has seen. */
+static bool starts_new_anchor(struct kafka_call *call, size_t offset)
+{
+    bool is_complete = kafka_load32(call->data + offset) <= call->length - offset - KAFKA_LENGTH_SIZE;
+    int32_t length;
+
+    if (!is_complete || kafka_probe_length(call, offset, &length) != KAFKA_MATCH_YES) {
+        return false;
+    }
+    size_t end = offset + KAFKA_LENGTH_SIZE + (size_t)length;
+    if (end <= call->buffered) {
+        return false;
+    }
+    return kafka_probe(call, offset, KAFKA_HINT_NONE) == KAFKA_MATCH_YES && kafka_is_anchor(call, offset, length);
 }
 
 size_t kafka_find_anchor(struct kafka_call *call, size_t from, size_t end)
 {
-    size_t last = call->captured < end + KAFKA_LENGTH_SIZE ? call->captured : end + KAFKA_LENGTH_SIZE;
+    size_t last = MIN(call->captured, end + KAFKA_LENGTH_SIZE);
 
     if (!call->to_broker && !kafka_connection_awaits_response(call->connection)) {
         return end;
     }
     for (size_t offset = from; offset + KAFKA_LENGTH_SIZE < last && call->probe_count < MAX_PROBES; offset++) {
-        int32_t length;
-        if (kafka_load32(call->data + offset) <= call->length - offset - KAFKA_LENGTH_SIZE &&
-            kafka_probe_length(call, offset, &length) == KAFKA_MATCH_YES &&
-            offset + KAFKA_LENGTH_SIZE + (size_t)length > call->buffered &&
-            kafka_probe(call, offset, KAFKA_HINT_NONE) == KAFKA_MATCH_YES && kafka_is_anchor(call, offset, length)) {
+        if (starts_new_anchor(call, offset)) {
             return offset;
         }
     }
@@ -49,7 +63,7 @@ static bool overlaps_anchor(struct kafka_call *call, size_t offset)
     if (end <= call->length && kafka_is_anchor(call, offset, length)) {
         return false;
     }
-    end = end < call->captured ? end : call->captured;
+    end = MIN(end, call->captured);
     return kafka_find_anchor(call, offset + 1, end) < end;
 }
 
@@ -57,8 +71,8 @@ size_t kafka_search(struct kafka_call *call, size_t from, enum kafka_hint hint, 
 {
     *unsure = call->length;
     for (size_t offset = from; offset < call->captured && call->probe_count < MAX_PROBES; offset++) {
-        enum kafka_match match =
-            kafka_probe(call, offset, offset == from && hint != KAFKA_HINT_NONE ? hint : kafka_hint_at(call, offset));
+        bool is_hinted = offset == from && hint != KAFKA_HINT_NONE;
+        enum kafka_match match = kafka_probe(call, offset, is_hinted ? hint : kafka_hint_at(call, offset));
         if (match == KAFKA_MATCH_YES && !overlaps_anchor(call, offset)) {
             return offset;
         }
