@@ -15,6 +15,18 @@ static expert_field ei_bad_index = EI_INIT;
 static expert_field ei_bad_offset = EI_INIT;
 static expert_field ei_topic_inferred = EI_INIT;
 
+/* Returns why an invalid entry of the offset index does not match the chunk that it is shown with. */
+static const char *explain_bad_offset(const struct kafka_pseudo_header *header, const struct kafka_index_entry *entry)
+{
+    if (entry->position >= header->position + header->size) {
+        return "past the end of the segment";
+    }
+    if (entry->position != header->position) {
+        return "which is not the start of a batch";
+    }
+    return "but this batch does not contain that offset";
+}
+
 static void show_offset_index(struct kafka_show *show, const struct kafka_pseudo_header *header,
                               const struct kafka_index_entry *entry)
 {
@@ -28,10 +40,7 @@ static void show_offset_index(struct kafka_show *show, const struct kafka_pseudo
     if (entry->is_invalid) {
         kafka_expert_add_format(show->pinfo, item, &ei_bad_index,
                                 "The offset index has offset %" PRId64 " at byte %" PRId64 ", %s", entry->offset,
-                                entry->position,
-                                entry->position >= header->position + header->size ? "past the end of the segment"
-                                : entry->position != header->position              ? "which is not the start of a batch"
-                                                                      : "but this batch does not contain that offset");
+                                entry->position, explain_bad_offset(header, entry));
     }
 }
 

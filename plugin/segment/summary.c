@@ -28,17 +28,19 @@ static void append_codec(struct kafka_text *text, uint16_t attributes)
 static void append_content(struct kafka_text *text, const struct kafka_batch *batch, const uint8_t *data)
 {
     static const char *const markers[] = {"abort marker", "commit marker"};
-    const struct kafka_control_type *control = (batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0
-                                                   ? kafka_control_type_find(kafka_control_batch_type(data, batch))
-                                                   : NULL;
+    bool is_control = (batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0;
+    const struct kafka_control_type *control = NULL;
 
+    if (is_control) {
+        control = kafka_control_type_find(kafka_control_batch_type(data, batch));
+    }
     if (control != NULL && batch->record_count == 1) {
-        kafka_text_string(text, (size_t)control->type < sizeof markers / sizeof markers[0] ? markers[control->type]
-                                                                                           : control->name);
+        bool is_marker = (size_t)control->type < sizeof markers / sizeof markers[0];
+        kafka_text_string(text, is_marker ? markers[control->type] : control->name);
         return;
     }
     kafka_text_number(text, batch->record_count);
-    kafka_text_string(text, (batch->attributes & KAFKA_ATTRIBUTE_CONTROL) != 0 ? " control record" : " record");
+    kafka_text_string(text, is_control ? " control record" : " record");
     kafka_text_string(text, batch->record_count == 1 ? "" : "s");
 }
 
@@ -109,10 +111,14 @@ bool kafka_chunk_summarize(struct kafka_text *text, const struct kafka_pseudo_he
     if (header->kind == KAFKA_CHUNK_ENTRY) {
         return append_entry(text, cursor);
     }
-    kafka_text_string(text, header->kind == KAFKA_CHUNK_CORRUPT ? "Corrupt: "
-                            : header->kind == KAFKA_CHUNK_HOLE  ? "Hole: "
-                                                                : "Unused: ");
-    kafka_text_number(text, header->size);
-    kafka_text_string(text, header->kind == KAFKA_CHUNK_CORRUPT ? " bytes without a batch" : " zeros");
+    if (header->kind == KAFKA_CHUNK_CORRUPT) {
+        kafka_text_string(text, "Corrupt: ");
+        kafka_text_number(text, header->size);
+        kafka_text_string(text, " bytes without a batch");
+    } else {
+        kafka_text_string(text, header->kind == KAFKA_CHUNK_HOLE ? "Hole: " : "Unused: ");
+        kafka_text_number(text, header->size);
+        kafka_text_string(text, " zeros");
+    }
     return false;
 }
