@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fuzzes the primitive readers, which must advance only on success and never past the limit or captured length. */
+/* Fuzzes the primitive parsers, which must advance only on success and never past the limit or captured length. */
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -42,13 +42,13 @@ void kafka_analyzer_share_reads(packet_info *pinfo)
     if (cached_packet == pinfo->pool) {
         return;
     }
-    unsigned readers = table_count > 0 && !kafka_is_preparatory_pass(pinfo) ? table_count : 0;
+    unsigned parsers = table_count > 0 && !kafka_is_preparatory_pass(pinfo) ? table_count : 0;
     if (kafka_capture->findings != NULL || kafka_wants_findings()) {
-        readers++;
+        parsers++;
     }
-    kafka_capture->read_cache = readers > 0 ? &cache : NULL;
-    if (readers > 0) {
-        begin_packet(pinfo, readers);
+    kafka_capture->read_cache = parsers > 0 ? &cache : NULL;
+    if (parsers > 0) {
+        begin_packet(pinfo, parsers);
     }
 }
 

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the bounds-checked readers for Kafka's primitive types. */
+/* Tests the bounds-checked parsers for Kafka's primitive types. */
 #include "builder.h"
 
 #include "wire/cursor.h"
 
-/* Selects a reader for read_with(), so that all readers can share the same checks. */
-enum reader { INT8, INT16, INT32, INT64, UVARINT, VARINT, VARLONG, LENGTH16, LENGTH32, LENGTH_COMPACT, READERS };
+/* Selects a parser for read_with(), so that all parsers can share the same checks. */
+enum parser { INT8, INT16, INT32, INT64, UVARINT, VARINT, VARLONG, LENGTH16, LENGTH32, LENGTH_COMPACT, PARSERS };
 
-/* Sentinel for an output that the reader did not write. */
+/* Sentinel for an output that the parser did not write. */
 #define UNTOUCHED 0x5a5a5a5a
 
-static enum kafka_status read_with(enum reader reader, struct kafka_cursor *cursor, bool nullable, int64_t *value)
+static enum kafka_status read_with(enum parser parser, struct kafka_cursor *cursor, bool nullable, int64_t *value)
 {
     int8_t value8 = 0x5a;
     int16_t value16 = 0x5a5a;
@@ -19,7 +19,7 @@ static enum kafka_status read_with(enum reader reader, struct kafka_cursor *curs
     int64_t value64 = UNTOUCHED;
     enum kafka_status status = KAFKA_OK;
 
-    switch (reader) {
+    switch (parser) {
     case INT8:
         status = kafka_read_int8(cursor, &value8);
         *value = value8 == 0x5a ? UNTOUCHED : value8;
@@ -60,7 +60,7 @@ static enum kafka_status read_with(enum reader reader, struct kafka_cursor *curs
         status = kafka_read_length_compact(cursor, nullable, &value32);
         *value = value32;
         break;
-    case READERS:
+    case PARSERS:
         fail();
     }
     return status;
@@ -70,7 +70,7 @@ static enum kafka_status read_with(enum reader reader, struct kafka_cursor *curs
  * Asserts that `bytes`, read at offset 2, decode to `expected`. Every proper prefix must fail, as short if the message
  * ends or as truncated if the capture ends, and leave the cursor and the output unchanged.
  */
-static void check_value(enum reader reader, const void *bytes, size_t size, int64_t expected)
+static void check_value(enum parser parser, const void *bytes, size_t size, int64_t expected)
 {
     struct builder builder = {.size = 0};
     int64_t value;
@@ -79,7 +79,7 @@ static void check_value(enum reader reader, const void *bytes, size_t size, int6
     put_bytes(&builder, bytes, size);
     struct kafka_cursor cursor = open_complete(&builder);
     cursor.offset = 2;
-    assert_int_equal(read_with(reader, &cursor, true, &value), KAFKA_OK);
+    assert_int_equal(read_with(parser, &cursor, true, &value), KAFKA_OK);
     assert_int_equal(cursor.offset, 2 + size);
     assert_int_equal(value, expected);
     assert_int_equal(kafka_remaining(&cursor), 0);
@@ -88,12 +88,12 @@ static void check_value(enum reader reader, const void *bytes, size_t size, int6
     for (size_t missing = 1; missing <= size; missing++) {
         cursor = open_truncated(&builder, builder.size - missing);
         cursor.offset = 2;
-        assert_int_equal(read_with(reader, &cursor, true, &value), KAFKA_TRUNCATED);
+        assert_int_equal(read_with(parser, &cursor, true, &value), KAFKA_TRUNCATED);
         assert_int_equal(cursor.offset, 2);
         assert_int_equal(value, UNTOUCHED);
 
         cursor.limit = builder.size - missing; /* short takes precedence over truncated */
-        assert_int_equal(read_with(reader, &cursor, true, &value), KAFKA_SHORT);
+        assert_int_equal(read_with(parser, &cursor, true, &value), KAFKA_SHORT);
         assert_int_equal(cursor.offset, 2);
         assert_int_equal(value, UNTOUCHED);
         close_cursor(&cursor);
@@ -101,28 +101,28 @@ static void check_value(enum reader reader, const void *bytes, size_t size, int6
         cursor = open_complete(&builder); /* the capture extends past the message */
         cursor.offset = 2;
         cursor.limit = builder.size - missing;
-        assert_int_equal(read_with(reader, &cursor, true, &value), KAFKA_SHORT);
+        assert_int_equal(read_with(parser, &cursor, true, &value), KAFKA_SHORT);
         assert_int_equal(cursor.offset, 2);
         close_cursor(&cursor);
     }
 }
 
 /* Asserts that fully captured bytes are rejected with `status`. */
-static void check_rejected(enum reader reader, const void *bytes, size_t size, bool nullable, enum kafka_status status)
+static void check_rejected(enum parser parser, const void *bytes, size_t size, bool nullable, enum kafka_status status)
 {
     struct builder builder = {.size = 0};
     int64_t value;
 
     put_bytes(&builder, bytes, size);
     struct kafka_cursor cursor = open_complete(&builder);
-    assert_int_equal(read_with(reader, &cursor, nullable, &value), status);
+    assert_int_equal(read_with(parser, &cursor, nullable, &value), status);
     assert_int_equal(cursor.offset, 0);
     assert_int_equal(value, UNTOUCHED);
     close_cursor(&cursor);
 }
 
-#define CHECK_VALUE(reader, text, expected)            check_value(reader, text, sizeof(text) - 1, expected)
-#define CHECK_REJECTED(reader, text, nullable, status) check_rejected(reader, text, sizeof(text) - 1, nullable, status)
+#define CHECK_VALUE(parser, text, expected)            check_value(parser, text, sizeof(text) - 1, expected)
+#define CHECK_REJECTED(parser, text, nullable, status) check_rejected(parser, text, sizeof(text) - 1, nullable, status)
 
 static void test_integers(void **state)
 {
