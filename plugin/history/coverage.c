@@ -433,7 +433,7 @@ static bool may_be_kafka(const struct counter *counter, const struct kafka_tcp *
     return !is_foreign && !is_attempt && is_broker_port(counter, counter->port);
 }
 
-/* Returns whether the connection's payload has reached the dissector. */
+/* Returns whether a message or the start of a request was read on the connection, or it was decrypted. */
 static bool is_readable(const struct kafka_tcp *tcp)
 {
     return tcp->messages > 0 || tcp->is_decrypted || (tcp->has_request && tcp->connection != NULL);
@@ -455,7 +455,7 @@ static void count_readable(struct counter *counter, const struct kafka_tcp *tcp)
     count_kafka(counter, tcp);
 }
 
-/* Counts a connection whose payload has not reached the dissector, under the reason for that. */
+/* Counts a connection on which nothing was read, by the reason for that. */
 static void count_unreadable(struct counter *counter, const struct kafka_tcp *tcp)
 {
     const struct kafka_tcp_connections *all = counter->all;

@@ -29,7 +29,7 @@ struct kafka_decoded {
     struct kafka_decoded_cache *cache;
 };
 
-/* Private to the functions that fill it. */
+/* What has been derived from a message so far. Read it through functions such as kafka_contents(). */
 struct kafka_decoded_cache {
     bool has_contents;
     bool has_sets;

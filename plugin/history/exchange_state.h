@@ -16,8 +16,8 @@ struct kafka_exchange_state {
     wmem_array_t *positions;                    /* Fetch response: struct kafka_fetch_position */
     wmem_array_t *blocked;                      /* Fetch response: struct kafka_blocked_fetch */
     wmem_array_t *anomalies;                    /* Produce request: struct kafka_batch_anomaly */
-    wmem_array_t *retries;                      /* Produce request: private to produce/outcome.c */
-    wmem_array_t *schema_writes;                /* Produce request: private to payload/store/registry.c */
+    struct kafka_exchange_attempts *attempts;   /* Produce request: defined in produce/outcome.c */
+    struct kafka_schema_writes *schema_writes;  /* Produce request: defined in payload/store/registry.c */
     wmem_array_t *offsets;                   /* response that confirms committed offsets: struct kafka_group_offset */
     wmem_array_t *created;                   /* Metadata response: struct kafka_created_topic */
     wmem_array_t *commits;                   /* offset commit request: struct kafka_group_offset */

@@ -52,7 +52,7 @@ struct kafka_exchange {
     const struct kafka_identity *identity;   /* sender of the request, or NULL if unknown */
     struct kafka_confirmation *confirmation; /* of the request (unconfirmed.h), or NULL */
     struct kafka_exchange_state *state;      /* API-specific state (exchange_state.h), or NULL */
-    wmem_array_t *pending;              /* of a Produce or share request, until its response: private to its tracker */
+    wmem_array_t *pending;              /* what the response will confirm; see produce/request.c and fetch/share.c */
     const struct kafka_sent_sets *sent; /* offset counts of a Produce request (produce/request.h), or NULL */
     struct kafka_acks *acks;            /* stored Produce response (produce/acks.h), or NULL */
     const struct kafka_partial_response *partial_response; /* NULL unless the response is incomplete */

@@ -14,6 +14,10 @@ struct unmatched {
     int64_t received; /* offset in the client's stream that the broker had acknowledged */
 };
 
+struct kafka_unmatched {
+    wmem_map_t *by_id; /* correlation ID → the latest struct unmatched */
+};
+
 void kafka_order_insert_request(struct kafka_connection *connection, struct kafka_exchange *exchange)
 {
     struct kafka_exchange **link = &connection->last_request;
@@ -47,11 +51,32 @@ void kafka_order_track_unmatched(struct kafka_connection *connection, struct kaf
         return;
     }
     if (connection->unmatched == NULL) {
-        connection->unmatched = wmem_map_new(connection->scope, kafka_direct_hash, g_direct_equal);
+        connection->unmatched = wmem_new(connection->scope, struct kafka_unmatched);
+        connection->unmatched->by_id = wmem_map_new(connection->scope, kafka_direct_hash, g_direct_equal);
     }
     const struct unmatched response = {pdu, connection->tcp->client->acknowledged};
-    wmem_map_insert(connection->unmatched, GINT_TO_POINTER(id),
+    wmem_map_insert(connection->unmatched->by_id, GINT_TO_POINTER(id),
                     wmem_memdup(connection->scope, &response, sizeof response));
+}
+
+/* Returns the response to a request if it was captured before that request, or NULL. */
+static struct kafka_pdu *find_early_response(const struct kafka_connection *connection,
+                                             const struct kafka_exchange *exchange)
+{
+    const struct kafka_tcp *tcp = connection->tcp->client->tcp;
+
+    if (exchange->response_frame != 0 || connection->unmatched == NULL) {
+        return NULL;
+    }
+    const struct unmatched *response =
+        wmem_map_lookup(connection->unmatched->by_id, GINT_TO_POINTER(exchange->correlation_id));
+    if (response == NULL) {
+        return NULL;
+    }
+    int64_t request_offset =
+        tcp->is_decrypted ? tcp->client->segment_end - 1 : kafka_tcp_offset(tcp->client, exchange->request_sequence);
+    /* A request that the broker had not received by then merely reuses the ID. */
+    return request_offset < response->received ? response->pdu : NULL;
 }
 
 void kafka_order_find_response(struct kafka_history *history, struct kafka_connection *connection,
@@ -63,18 +88,16 @@ void kafka_order_find_response(struct kafka_history *history, struct kafka_conne
         return;
     }
     struct kafka_tcp *tcp = connection->tcp->client->tcp;
-    const struct unmatched *response =
-        connection->unmatched != NULL
-            ? wmem_map_lookup(connection->unmatched, GINT_TO_POINTER(exchange->correlation_id))
-            : NULL;
-    /* A request that the broker had not received by then merely reuses the ID. */
-    if (exchange->response_frame == 0 && response != NULL &&
-        (tcp->is_decrypted ? tcp->client->segment_end - 1 : kafka_tcp_offset(tcp->client, exchange->request_sequence)) <
-            response->received) {
-        omitted[KAFKA_OMITTED_UNIDENTIFIED].count -=
-            response->pdu->frame > history->coverage->overlap_frame && kafka_is_unidentified(connection, response->pdu);
-        response->pdu->is_early = exchange->is_answered_early = true;
-        exchange->response_frame = response->pdu->frame;
+    struct kafka_pdu *response = find_early_response(connection, exchange);
+    if (response != NULL) {
+        bool was_counted =
+            response->frame > history->coverage->overlap_frame && kafka_is_unidentified(connection, response);
+        if (was_counted) {
+            omitted[KAFKA_OMITTED_UNIDENTIFIED].count--;
+        }
+        response->is_early = true;
+        exchange->is_answered_early = true;
+        exchange->response_frame = response->frame;
         kafka_in_flight_remove(&connection->in_flight, exchange);
         connection->last_answered = MAX(connection->last_answered, exchange->number);
     }

@@ -21,6 +21,16 @@
 /* In every record format, these include the first offset, the length and the checksum. */
 #define COMPARED_BYTES 24
 
+/* A connection as a possible leg of a TCP relay. */
+struct kafka_relay_leg {
+    struct kafka_connection *outer;        /* the connection whose batches this one last repeated, or NULL */
+    struct kafka_connection *inner;        /* the connection that last repeated this one's batches, or NULL */
+    uint64_t messages;                     /* number of repeated messages */
+    const struct kafka_exchange *answered; /* of the latest Produce response; NULL unless that is complete */
+    int64_t offset;                        /* the highest one in that response, or -1 */
+    bool is_refuted;                       /* it writes to a different log than `outer` */
+};
+
 /* A message on one connection. */
 struct kafka_relay_candidate {
     uint64_t fingerprint;
@@ -34,6 +44,14 @@ bool kafka_is_on_broker_host(const struct kafka_connection *connection)
 {
     return kafka_endpoint_is_loopback(&connection->client_endpoint) ||
            kafka_addresses_equal(&connection->client_endpoint, &connection->broker.endpoint);
+}
+
+static struct kafka_relay_leg *ensure_leg(struct kafka_connection *connection)
+{
+    if (connection->relay == NULL) {
+        connection->relay = wmem_new0(connection->scope, struct kafka_relay_leg);
+    }
+    return connection->relay;
 }
 
 /* Replicas of one application may exchange equal messages too, but with the same listener. */
@@ -51,12 +69,17 @@ static bool is_relayed(const struct kafka_model *model, const struct kafka_relay
     const struct kafka_exchange *first = outer->exchange;
     const struct kafka_exchange *second = inner->exchange;
     int64_t delay = kafka_time_between(&first->request_time, &second->request_time);
+    bool is_same_request = first->correlation_id == second->correlation_id &&
+                           first->request_size == second->request_size && outer->client_id == inner->client_id;
+    bool follows_closely = first->request_frame < second->request_frame && ABS(delay) <= MAX_DELAY;
 
-    if (ABS(delay) > MAX_DELAY || first->correlation_id != second->correlation_id ||
-        first->request_size != second->request_size || first->request_frame >= second->request_frame ||
-        outer->client_id != inner->client_id || inner->connection->relay.is_refuted ||
-        !has_different_route(outer->connection, inner->connection) ||
-        kafka_clusters_differ(kafka_peer_cluster(model, &outer->connection->broker),
+    if (!is_same_request || !follows_closely) {
+        return false;
+    }
+    if (ensure_leg(inner->connection)->is_refuted || !has_different_route(outer->connection, inner->connection)) {
+        return false;
+    }
+    if (kafka_clusters_differ(kafka_peer_cluster(model, &outer->connection->broker),
                               kafka_peer_cluster(model, &inner->connection->broker))) {
         return false;
     }
@@ -97,11 +120,11 @@ static void add_legs(struct kafka_relay *relay, struct kafka_connection *outer, 
 {
     struct kafka_relay_route *route = get_route(relay, inner);
 
-    outer->relay.inner = inner;
-    inner->relay.outer = outer;
+    ensure_leg(outer)->inner = inner;
+    ensure_leg(inner)->outer = outer;
     inner->is_from_relay = true;
     if (route != NULL) {
-        inner->relay.messages++;
+        inner->relay->messages++;
         route->messages++;
         relay->messages++;
         route->shares_endpoints |= has_address(outer, &route->source) && has_address(outer, &route->broker) &&
@@ -146,28 +169,36 @@ void kafka_relays_track(const struct kafka_decoded *message)
     *earlier = now;
 }
 
-/* Withdraws a match if the latest responses on the two legs show different logs. Either leg may be NULL. */
+/* Returns whether the latest responses on two legs answer the same request with different offsets. */
+static bool show_different_logs(const struct kafka_relay_leg *outer, const struct kafka_relay_leg *inner)
+{
+    if (outer->answered == NULL || inner->answered == NULL) {
+        return false;
+    }
+    return outer->answered->correlation_id == inner->answered->correlation_id && outer->offset != inner->offset;
+}
+
+/* Withdraws the match of two legs if they write to different logs. Either leg may be NULL. */
 static void compare_offsets(struct kafka_relay *relay, const struct kafka_connection *outer,
                             struct kafka_connection *inner)
 {
-    if (outer != NULL && inner != NULL && outer->relay.answered != NULL && inner->relay.answered != NULL &&
-        outer->relay.answered->correlation_id == inner->relay.answered->correlation_id &&
-        outer->relay.offset != inner->relay.offset) {
-        struct kafka_relay_route *route = get_route(relay, inner);
-        if (route != NULL) {
-            route->messages -= inner->relay.messages;
-        }
-        relay->messages -= inner->relay.messages;
-        inner->relay.messages = 0;
-        inner->relay.is_refuted = true;
-        inner->is_from_relay = false;
+    if (outer == NULL || inner == NULL || !show_different_logs(outer->relay, inner->relay)) {
+        return;
     }
+    struct kafka_relay_route *route = get_route(relay, inner);
+    if (route != NULL) {
+        route->messages -= inner->relay->messages;
+    }
+    relay->messages -= inner->relay->messages;
+    inner->relay->messages = 0;
+    inner->relay->is_refuted = true;
+    inner->is_from_relay = false;
 }
 
 void kafka_relays_track_offsets(const struct kafka_decoded *response)
 {
     struct kafka_connection *connection = response->connection;
-    struct kafka_relay_leg *leg = &connection->relay;
+    struct kafka_relay_leg *leg = ensure_leg(connection);
 
     leg->answered = kafka_contents(response)->result == KAFKA_WALK_COMPLETE ? response->exchange : NULL;
     leg->offset = -1;

@@ -496,6 +496,11 @@ static void track_response(const struct kafka_decoded *response, struct kafka_wa
 /* A throttled response is small: that to a Fetch has no records. */
 #define MAX_DEFERRED_SIZE 16384
 
+struct kafka_deferred_response {
+    struct kafka_received_pdu received; /* its cursor points to `bytes` */
+    uint8_t bytes[];
+};
+
 /* Keeps a copy of the latest response before a connection's first request, because inferring its API is expensive. */
 static void defer_response(const struct kafka_received_pdu *received)
 {
@@ -504,10 +509,12 @@ static void defer_response(const struct kafka_received_pdu *received)
 
     wmem_free(connection->scope, g_steal_pointer(&connection->deferred));
     if (size <= MAX_DEFERRED_SIZE) {
-        connection->deferred = wmem_alloc(connection->scope, sizeof *received + size);
-        *connection->deferred = *received;
-        connection->deferred->bytes.data = memcpy(connection->deferred + 1, received->bytes.data, size);
-        connection->deferred->bytes.captured = size;
+        struct kafka_deferred_response *deferred = wmem_alloc(connection->scope, sizeof *deferred + size);
+        memcpy(deferred->bytes, received->bytes.data, size);
+        deferred->received = *received;
+        deferred->received.bytes.data = deferred->bytes;
+        deferred->received.bytes.captured = size;
+        connection->deferred = deferred;
     }
 }
 
@@ -715,8 +722,8 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
         track_times(history, received, api, &wait);
     } else if (exchange != NULL) {
         if (connection->deferred != NULL &&
-            connection->deferred->arrival.last.frame == connection->last_response.frame) {
-            track_times(history, connection->deferred, NULL, &wait);
+            connection->deferred->received.arrival.last.frame == connection->last_response.frame) {
+            track_times(history, &connection->deferred->received, NULL, &wait);
         }
         wmem_free(connection->scope, g_steal_pointer(&connection->deferred));
         kafka_times_track_request(history->scope, exchange, &arrival->first);

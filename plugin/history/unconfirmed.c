@@ -8,6 +8,19 @@
 #include "wire/body.h"
 #include "wire/text/uuid.h"
 
+struct kafka_unconfirmed {
+    wmem_array_t *confirmations; /* struct kafka_confirmation * that have names, or NULL */
+    uint32_t first_new_name;     /* index in kafka_strings.ever_unconfirmed at which the current message began */
+};
+
+static struct kafka_unconfirmed *ensure_state(struct kafka_history *history)
+{
+    if (history->unconfirmed == NULL) {
+        history->unconfirmed = wmem_new0(history->scope, struct kafka_unconfirmed);
+    }
+    return history->unconfirmed;
+}
+
 struct kafka_confirmation *kafka_chain_add(struct kafka_chain *chain, wmem_allocator_t *scope, uint32_t position,
                                            uint32_t size, bool starts_stream)
 {
@@ -142,7 +155,7 @@ void kafka_unconfirmed_begin(struct kafka_history *history, struct kafka_confirm
     int16_t version;
 
     walk.strings->in_unconfirmed_message = kafka_is_unconfirmed(confirmation);
-    history->first_new_name = kafka_list_count(walk.strings->ever_unconfirmed);
+    ensure_state(history)->first_new_name = kafka_list_count(walk.strings->ever_unconfirmed);
     if (!walk.strings->in_unconfirmed_message && walk.strings->unconfirmed_count == 0) {
         return;
     }
@@ -169,12 +182,12 @@ void kafka_unconfirmed_end(struct kafka_history *history, struct kafka_confirmat
         (void)kafka_model_intern(history->model, *user);
     }
     strings->in_unconfirmed_message = false;
-    for (uint32_t i = history->first_new_name; i < kafka_list_count(strings->ever_unconfirmed); i++) {
+    for (uint32_t i = ensure_state(history)->first_new_name; i < kafka_list_count(strings->ever_unconfirmed); i++) {
         add_name(strings, confirmation, string_at(strings->ever_unconfirmed, i));
     }
     if (confirmation->names != NULL && !confirmation->is_listed && !kafka_tcp_is_copy(connection->tcp)) {
         confirmation->is_listed = true;
-        kafka_list_add(&history->unconfirmed, history->scope, (const void *)&confirmation,
+        kafka_list_add(&ensure_state(history)->confirmations, history->scope, (const void *)&confirmation,
                        sizeof(struct kafka_confirmation *));
     }
 }
@@ -193,8 +206,13 @@ uint64_t kafka_unconfirmed_count(const struct kafka_history *history)
 {
     uint64_t count = 0;
 
-    for (uint32_t i = 0; i < kafka_list_count(history->unconfirmed); i++) {
-        count += kafka_has_unconfirmed_name(*(struct kafka_confirmation **)wmem_array_index(history->unconfirmed, i));
+    if (history->unconfirmed == NULL) {
+        return 0;
+    }
+    KAFKA_FOR_EACH (const struct kafka_confirmation, confirmation, history->unconfirmed->confirmations) {
+        if (kafka_has_unconfirmed_name(confirmation)) {
+            count++;
+        }
     }
     return count;
 }

@@ -14,7 +14,7 @@
 /* The state of a message that was unconfirmed when it arrived. */
 struct kafka_confirmation {
     bool is_confirmed;
-    bool is_listed;                  /* in history->unconfirmed */
+    bool is_listed;                  /* among those that kafka_unconfirmed_count() examines */
     struct kafka_confirmation *next; /* of the message that directly follows it, or NULL */
     wmem_array_t *names;             /* its struct kafka_string * that were unconfirmed, or NULL */
 };

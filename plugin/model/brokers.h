@@ -61,7 +61,7 @@ struct kafka_broker_peer {
     struct kafka_broker_id node; /* according to that rule; the ID is negative after a conflict */
     const char *cluster;         /* label (clusters.h) from its Metadata responses and topic IDs */
     bool has_epochs;             /* its latest Fetch request with partitions had a leader epoch */
-    uint32_t checked_frame;      /* private to history/cluster/evidence.c */
+    uint32_t checked_frame;      /* of the latest response that was examined under `rule`, or 0 */
 };
 
 /* Allocates empty state that lives as long as `scope`. The port of each broker will be followed in `deferred`. */

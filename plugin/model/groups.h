@@ -78,16 +78,9 @@ struct kafka_group {
     uint32_t unseen_frame;         /* of the latest assignment that may have come from a member outside the capture */
     wmem_array_t *roster; /* classic: the interned IDs of all members, as last sent to the group leader; or NULL */
     int32_t roster_generation;
-    bool has_unseen_members; /* classic: in the stable generation */
-    bool has_offsets;        /* a commit or a lookup has shown a committed offset */
-    /* Private to history/group/rebalances.c: */
-    const struct kafka_member_event *first_request; /* the earliest join or leave since it was stable, or NULL */
-    uint32_t notified_frame; /* when a member first learned of the rebalance from the coordinator, or 0 */
-    uint32_t advanced_frame; /* when a member last received a new generation */
-    int64_t counted_epoch;
-    uint32_t reconciled;
-    uint64_t assigned;      /* sum of the active members' counted_size */
-    uint64_t peak_assigned; /* its maximum since the group was stable */
+    bool has_unseen_members;             /* classic: in the stable generation */
+    bool has_offsets;                    /* a commit or a lookup has shown a committed offset */
+    struct kafka_group_tracker *tracker; /* defined in history/group/rebalances.c; NULL until needed */
 };
 
 struct kafka_member {
@@ -100,27 +93,20 @@ struct kafka_member {
     bool is_gone;    /* it has left or been evicted since it was last active */
     bool is_classic; /* it uses the classic protocol, which a KIP-848 group also accepts */
     bool has_generation;
-    int32_t generation;                    /* or member epoch */
-    wmem_array_t *assignment;              /* struct kafka_assigned; NULL if unknown */
-    wmem_array_t *last_assignment;         /* the latest known one, which outlasts the membership; or NULL */
-    uint32_t group_size;                   /* active members when the coordinator last renewed its session */
-    const struct kafka_member_event *join; /* its latest one, even if rejected or unanswered; or NULL */
-    struct kafka_frame_time answered;      /* when the coordinator last renewed its session */
-    struct kafka_frame_time notified;      /* of a classic rebalance that it has not joined yet; otherwise frame 0 */
-    wmem_array_t *subscription;            /* const struct kafka_topic *, by name; NULL if unknown */
-    uint32_t resubscribed_frame;           /* of the latest request that changed a known subscription, or 0 */
-    /* Private to history/group/: */
-    uint64_t subscription_digest; /* independent of the order of the topics */
-    GList link;                   /* in group->active */
-    uint32_t request_frame;       /* of its last membership request */
-    bool is_pending;              /* that request has no complete response */
-    bool needs_sync;              /* it has sent JoinGroup, but not yet SyncGroup */
-    bool is_resuming;             /* it awaits the assignment of a static member that it replaced in one generation */
-    uint32_t counted_size;        /* of its assignment, as counted in group->assigned */
-    unsigned carried;             /* epochs since the assignment was sent */
-    int64_t counted_epoch;        /* it counts in group->reconciled for this one */
-    struct kafka_frame_time last_activity;
-    const struct kafka_session_timeout *session_timeout; /* since the last accepted request, or NULL */
+    int32_t generation;                     /* or member epoch */
+    wmem_array_t *assignment;               /* struct kafka_assigned; NULL if unknown */
+    wmem_array_t *last_assignment;          /* the latest known one, which outlasts the membership; or NULL */
+    uint32_t group_size;                    /* active members when the coordinator last renewed its session */
+    const struct kafka_member_event *join;  /* its latest one, even if rejected or unanswered; or NULL */
+    struct kafka_frame_time answered;       /* when the coordinator last renewed its session */
+    struct kafka_frame_time notified;       /* of a classic rebalance that it has not joined yet; otherwise frame 0 */
+    wmem_array_t *subscription;             /* const struct kafka_topic *, by name; NULL if unknown */
+    uint32_t resubscribed_frame;            /* of the latest request that changed a known subscription, or 0 */
+    uint64_t subscription_digest;           /* of the latest subscription, in any order of its topics; 0 if unknown */
+    bool is_pending;                        /* its last membership request has no complete response */
+    GList link;                             /* in group->active */
+    struct kafka_member_tracker *tracker;   /* defined in history/group/rebalances.c; NULL until needed */
+    struct kafka_member_activity *activity; /* defined in history/group/members.c; NULL until needed */
 };
 
 /* Returns the active member that the coordinator answered last, or NULL. */

@@ -18,14 +18,15 @@ struct kafka_model {
     struct kafka_topics *topics;
     struct kafka_brokers *brokers;
     struct kafka_dns *dns;
-    struct kafka_clusters *clusters; /* private to clusters.c; NULL until needed */
-
     struct kafka_strings *strings;
-    wmem_map_t *clients;       /* set of struct kafka_client, or NULL */
-    wmem_map_t *groups;        /* struct kafka_name → struct kafka_group, or NULL */
-    wmem_map_t *progress;      /* private to progress.c */
-    wmem_map_t *positions;     /* see progress.h */
-    wmem_array_t *subscribers; /* private to events.c; NULL if there are none */
+    wmem_map_t *clients;   /* set of struct kafka_client, or NULL */
+    wmem_map_t *groups;    /* struct kafka_name → struct kafka_group, or NULL */
+    wmem_map_t *positions; /* see progress.h */
+
+    /* The state of single modules, which define these structs. Each is NULL until its module needs it. */
+    struct kafka_clusters *clusters;       /* clusters.c */
+    struct kafka_subscribers *subscribers; /* events.c */
+    struct kafka_group_progress *progress; /* progress.c */
 };
 
 /* Allocates an empty model that lives as long as `scope`. The caller sets `brokers` and `dns`. */

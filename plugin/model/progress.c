@@ -12,6 +12,10 @@ struct entry {
     struct kafka_progress progress;
 };
 
+struct kafka_group_progress {
+    wmem_map_t *entries; /* struct key → struct entry, for each group and partition */
+};
+
 static unsigned hash_key(const void *key)
 {
     return kafka_hash(key, sizeof(struct key));
@@ -26,7 +30,7 @@ static struct kafka_progress *find(const struct kafka_model *model, const struct
                                    const struct kafka_partition *partition)
 {
     struct entry *entry =
-        model->progress != NULL ? wmem_map_lookup(model->progress, &(struct key){group, partition}) : NULL;
+        model->progress != NULL ? wmem_map_lookup(model->progress->entries, &(struct key){group, partition}) : NULL;
 
     return entry != NULL ? &entry->progress : NULL;
 }
@@ -40,11 +44,12 @@ struct kafka_progress *kafka_progress_ensure(struct kafka_model *model, const st
         return progress;
     }
     if (model->progress == NULL) {
-        model->progress = wmem_map_new(model->scope, hash_key, keys_equal);
+        model->progress = wmem_new(model->scope, struct kafka_group_progress);
+        model->progress->entries = wmem_map_new(model->scope, hash_key, keys_equal);
     }
     struct entry *entry = wmem_new0(model->scope, struct entry);
     entry->key = (struct key){group, partition};
-    wmem_map_insert(model->progress, &entry->key, entry);
+    wmem_map_insert(model->progress->entries, &entry->key, entry);
     return &entry->progress;
 }
 

@@ -19,7 +19,7 @@ struct kafka_mark {
 struct kafka_progress {
     struct kafka_mark committed;
     const struct kafka_member *owner; /* NULL if unknown, and in a share group, whose members share partitions */
-    wmem_array_t *owner_assignment;   /* private */
+    wmem_array_t *owner_assignment;   /* the owner's at that time; a new assignment voids `owner` */
     /* Of share groups, in offsets; a record that is delivered again counts again: */
     int64_t acquired;
     int64_t released;

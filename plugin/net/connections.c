@@ -12,10 +12,8 @@ struct kafka_tcp_connections *kafka_tcp_connections_new(wmem_allocator_t *scope)
 
     all->scope = scope;
     all->by_endpoints = wmem_map_new(scope, kafka_endpoint_pair_hash, kafka_endpoint_pairs_equal);
-    all->by_first_frame = wmem_tree_new(scope);
     all->sources = wmem_map_new(scope, kafka_endpoint_hash, kafka_endpoints_equal);
     all->name_uses = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
-    all->sightings = wmem_map_new(scope, kafka_int64_hash, g_int64_equal);
     all->tls_failures = wmem_map_new(scope, kafka_direct_hash, g_direct_equal);
     all->server_names = wmem_map_new(scope, kafka_str_hash, g_str_equal);
     return all;

@@ -27,6 +27,28 @@ struct stored {
     struct kafka_tcp_flow *flow;
 };
 
+struct kafka_sightings {
+    wmem_map_t *by_numbers; /* kafka_sighting_numbers() → struct stored */
+};
+
+static struct stored *find_stored(const struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
+{
+    int64_t numbers = kafka_sighting_numbers(segment);
+
+    return all->sightings != NULL ? wmem_map_lookup(all->sightings->by_numbers, &numbers) : NULL;
+}
+
+static void add_stored(struct kafka_tcp_connections *all, const struct stored *stored)
+{
+    struct stored *copy = wmem_memdup(all->scope, stored, sizeof *stored);
+
+    if (all->sightings == NULL) {
+        all->sightings = wmem_new(all->scope, struct kafka_sightings);
+        all->sightings->by_numbers = wmem_map_new(all->scope, kafka_int64_hash, g_int64_equal);
+    }
+    wmem_map_insert(all->sightings->by_numbers, &copy->sighting.numbers, copy);
+}
+
 struct kafka_sighting kafka_sighting_of(const struct kafka_tcp_segment *segment)
 {
     uint64_t content = segment->timestamp;
@@ -53,8 +75,7 @@ bool kafka_sighting_matches(const struct kafka_sighting *sighting, const struct 
 
 bool kafka_copies_has_sighting(const struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
-    int64_t numbers = kafka_sighting_numbers(segment);
-    const struct stored *stored = wmem_map_lookup(all->sightings, &numbers);
+    const struct stored *stored = find_stored(all, segment);
 
     return stored != NULL && kafka_sighting_matches(&stored->sighting, segment);
 }
@@ -189,10 +210,9 @@ static void link_legs(struct kafka_tcp_flow *first, struct kafka_tcp_flow *secon
 void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_connections *all = flow->tcp->all;
-    int64_t numbers = kafka_sighting_numbers(segment);
     bool is_usable = (segment->flags & KAFKA_TCP_RST) == 0 && flow->leg.original == NULL;
     bool is_early = flow->leg.sightings < KAFKA_MAX_SIGHTINGS || (segment->flags & KAFKA_TCP_SYN) != 0;
-    struct stored *earlier = is_usable ? wmem_map_lookup(all->sightings, &numbers) : NULL;
+    struct stored *earlier = is_usable ? find_stored(all, segment) : NULL;
 
     if (flow->leg.original != NULL && (segment->flags & KAFKA_TCP_RST) == 0) {
         track_copy(flow, segment);
@@ -202,8 +222,7 @@ void kafka_copies_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segm
     }
     const struct stored now = {kafka_sighting_of(segment), flow};
     if (earlier == NULL) {
-        earlier = wmem_memdup(all->scope, &now, sizeof now);
-        wmem_map_insert(all->sightings, &earlier->sighting.numbers, earlier);
+        add_stored(all, &now);
         flow->leg.sightings++;
         return;
     }

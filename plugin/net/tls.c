@@ -73,15 +73,15 @@ static void read_hello(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
     memcpy(hello->bytes + hello->size, segment->payload + (hello->missing.start - start), size);
     hello->size += size;
     hello->missing.start += (int64_t)size;
-    all->tls_held_size += size;
+    all->tls.held_size += size;
     enum kafka_status status =
         kafka_tls_read_server_name((struct kafka_cursor){hello->bytes, 0, hello->length, hello->size}, name);
     if (status == KAFKA_OK) {
         set_server_name(flow->tcp, name);
     }
     if (status != KAFKA_TRUNCATED || hello->missing.start == hello->missing.end ||
-        segment->captured < segment->length || all->tls_held_size > MAX_HELD_SIZE / 2) {
-        all->tls_held_size -= hello->size;
+        segment->captured < segment->length || all->tls.held_size > MAX_HELD_SIZE / 2) {
+        all->tls.held_size -= hello->size;
         wmem_free(all->scope, hello->bytes);
         wmem_free(all->scope, g_steal_pointer(&flow->tls.hello));
     }
@@ -267,7 +267,7 @@ static bool must_wait(const struct kafka_tcp_flow *flow, int64_t start, const ns
 
     if (tcp->is_tls_established || flow->segments > MAX_HANDSHAKE_SEGMENTS || flow->tls.has_skipped ||
         peer->syn.frame == 0 || flow->rst.frame != 0 || peer->rst.frame != 0 ||
-        tcp->all->tls_held_size > MAX_HELD_SIZE) {
+        tcp->all->tls.held_size > MAX_HELD_SIZE) {
         return false;
     }
     int64_t gap = kafka_ranges_next_gap(&flow->captured, flow->sent.start);
@@ -287,7 +287,7 @@ static void hold(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *se
     }
     *held = (struct kafka_tls_held){*link, start, *segment};
     held->segment.payload = memcpy(held->payload, segment->payload, segment->captured);
-    flow->tcp->all->tls_held_size += sizeof *held + segment->captured;
+    flow->tcp->all->tls.held_size += sizeof *held + segment->captured;
     *link = held;
 }
 
@@ -299,7 +299,7 @@ static void release(struct kafka_tcp_flow *flow)
     while ((held = flow->tls.held) != NULL && !must_wait(flow, held->start, &held->segment.at.time)) {
         read_segment(flow, &held->segment, held->start);
         flow->tls.held = held->next;
-        flow->tcp->all->tls_held_size -= sizeof *held + held->segment.captured;
+        flow->tcp->all->tls.held_size -= sizeof *held + held->segment.captured;
         wmem_free(flow->tcp->all->scope, held);
     }
 }

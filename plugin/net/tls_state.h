@@ -64,4 +64,9 @@ struct kafka_tls_failure {
     int alert_code;                      /* -1 if there is no readable alert */
 };
 
+/* What all connections share. */
+struct kafka_tls_totals {
+    size_t held_size; /* bytes in the flows' `held` and `hello` */
+};
+
 #endif

@@ -21,6 +21,10 @@ struct tunneled {
     struct kafka_endpoint ends[2];
 };
 
+struct kafka_tunnels {
+    wmem_map_t *flows; /* struct tunneled → the struct kafka_tcp_connections */
+};
+
 static unsigned hash_ends(const void *key)
 {
     const struct tunneled *flow = key;
@@ -57,11 +61,12 @@ void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const 
         memcpy(end->address, bytes + tcp - (2 - i) * end->length, end->length);
         is_kafka |= all->is_kafka_port != NULL && all->is_kafka_port(end->port);
     }
-    if (all->tunneled == NULL) {
-        all->tunneled = wmem_map_new(all->scope, hash_ends, ends_equal);
+    if (all->tunnels == NULL) {
+        all->tunnels = wmem_new(all->scope, struct kafka_tunnels);
+        all->tunnels->flows = wmem_map_new(all->scope, hash_ends, ends_equal);
     }
-    if (is_kafka && !wmem_map_contains(all->tunneled, &flow)) {
-        wmem_map_insert(all->tunneled, wmem_memdup(all->scope, &flow, sizeof flow), all);
+    if (is_kafka && !wmem_map_contains(all->tunnels->flows, &flow)) {
+        wmem_map_insert(all->tunnels->flows, wmem_memdup(all->scope, &flow, sizeof flow), all);
     }
 }
 
@@ -83,8 +88,8 @@ unsigned kafka_tunnel_list_unread(const struct kafka_tcp_connections *all, uint1
 {
     unsigned count = 0;
 
-    if (all->tunneled != NULL) {
-        wmem_map_foreach(all->tunneled, add_if_unread, ports);
+    if (all->tunnels != NULL) {
+        wmem_map_foreach(all->tunnels->flows, add_if_unread, ports);
     }
     while (count < KAFKA_MAX_TUNNELS && ports[count] != 0) {
         count++;

@@ -24,6 +24,10 @@ struct kafka_payload_baseline {
     bool has_decoded;
 };
 
+struct kafka_payload_baselines {
+    wmem_map_t *by_topic; /* topic → array of struct kafka_payload_baseline, for the key and the value */
+};
+
 struct kafka_payload_baseline *kafka_baseline_get(const struct kafka_payload_input *input)
 {
     struct kafka_history *history = input->history;
@@ -32,17 +36,19 @@ struct kafka_payload_baseline *kafka_baseline_get(const struct kafka_payload_inp
         return NULL;
     }
     if (history->payload_baselines == NULL) {
-        history->payload_baselines = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
+        history->payload_baselines = wmem_new(history->scope, struct kafka_payload_baselines);
+        history->payload_baselines->by_topic = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
+    wmem_map_t *by_topic = history->payload_baselines->by_topic;
     const struct kafka_topic *topic = kafka_topic_resolve(kafka_topic_intern(history->model->topics, &input->topic));
-    struct kafka_payload_baseline *parts = wmem_map_lookup(history->payload_baselines, topic);
+    struct kafka_payload_baseline *parts = wmem_map_lookup(by_topic, topic);
     const struct kafka_topic_forms forms = kafka_topic_forms(topic);
     for (unsigned i = 1; parts == NULL && i < forms.count; i++) {
-        parts = wmem_map_lookup(history->payload_baselines, forms.all[i]);
+        parts = wmem_map_lookup(by_topic, forms.all[i]);
     }
     if (parts == NULL) {
         parts = wmem_alloc0(history->scope, (KAFKA_PART_VALUE + 1) * sizeof *parts);
-        wmem_map_insert(history->payload_baselines, topic, parts);
+        wmem_map_insert(by_topic, topic, parts);
     }
     return &parts[input->part];
 }

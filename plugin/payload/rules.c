@@ -13,6 +13,10 @@ struct entry {
     bool is_match;
 };
 
+struct kafka_payload_rules {
+    wmem_array_t *entries; /* struct entry, in the order in which they were added */
+};
+
 void kafka_payload_rules_add(struct kafka_history *history, const struct kafka_payload_rule *rule)
 {
     struct entry entry = {.rule = *rule, .is_match = g_pattern_match_simple(rule->topic, "")};
@@ -22,9 +26,10 @@ void kafka_payload_rules_add(struct kafka_history *history, const struct kafka_p
     entry.rule.file = wmem_strdup(history->scope, rule->file);
     entry.rule.type = wmem_strdup(history->scope, rule->type);
     if (history->payload_rules == NULL) {
-        history->payload_rules = wmem_array_new(history->scope, sizeof entry);
+        history->payload_rules = wmem_new(history->scope, struct kafka_payload_rules);
+        history->payload_rules->entries = wmem_array_new(history->scope, sizeof entry);
     }
-    wmem_array_append_one(history->payload_rules, entry);
+    wmem_array_append_one(history->payload_rules->entries, entry);
 }
 
 static bool matches_part(const struct kafka_payload_rule *rule, const struct kafka_payload_input *input)
@@ -47,11 +52,10 @@ static bool matches_topic(struct entry *entry, const struct kafka_payload_input 
 
 const struct kafka_payload_rule *kafka_payload_rules_find(const struct kafka_payload_input *input)
 {
-    wmem_array_t *entries = input->history->payload_rules;
-
-    if (entries == NULL) {
+    if (input->history->payload_rules == NULL) {
         return NULL;
     }
+    wmem_array_t *entries = input->history->payload_rules->entries;
     const struct kafka_topic *topic =
         kafka_topic_named(kafka_topic_intern(input->history->model->topics, &input->topic));
     for (unsigned i = 0; i < wmem_array_get_count(entries); i++) {

@@ -245,8 +245,8 @@ static void mask_request_secrets(struct search *search, const struct kafka_secre
 }
 
 /*
- * SCRAM has no secrets before the client proof, and GSSAPI tokens are left to another dissector. A client may still
- * send something other than the negotiated mechanism.
+ * Returns whether the tokens so far need no masking. SCRAM has no secrets before the client proof, and GSSAPI tokens
+ * are left to another dissector. The mechanism alone does not suffice, because a client may send something else.
  */
 static bool is_harmless(const struct kafka_authentication *authentication)
 {

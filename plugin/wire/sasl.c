@@ -178,6 +178,11 @@ enum kafka_status kafka_gs2_header_read(struct kafka_cursor *cursor, struct kafk
     if (start == end) {
         return missing;
     }
+    /* Most other data fails here, without a search for the comma. */
+    uint8_t flag = cursor->data[start];
+    if (flag != 'n' && flag != 'y' && flag != 'p') {
+        return KAFKA_SHORT;
+    }
     size_t first = find_byte(cursor->data, start, end, ',');
     if (!is_valid_binding_flag(cursor->data + start, first - start, first < end)) {
         return KAFKA_SHORT;

@@ -17,7 +17,7 @@ struct kafka_row_key {
     const struct kafka_topic *topic;
     int32_t partition;
     int16_t api_key;
-    int16_t role; /* producer or consumer; private to readout.c */
+    int16_t role; /* only while a meter is read: producer or consumer */
 };
 
 /* The range of the values that requests had in one field. */

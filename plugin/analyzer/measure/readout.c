@@ -462,7 +462,7 @@ static bool may_fetch_elsewhere(const struct kafka_topic_row *row, const struct 
 }
 
 /* Returns whether a row may cover several consumers with one host and client ID. Each may receive every record. */
-static bool may_be_several(const struct topic_sum *sum, const struct client_sum *client)
+static bool may_be_several_consumers(const struct topic_sum *sum, const struct client_sum *client)
 {
     if (sum->has_several_groups) {
         return true;
@@ -492,7 +492,7 @@ static void complete_records(const struct builder *builder, struct topic_sum *su
     if (may_have_fetched && row->used == 0 && row->activity.responses == 0) {
         row->records = -1;
     }
-    bool are_repeats_ambiguous = row->redelivered > 0 && may_be_several(sum, client);
+    bool are_repeats_ambiguous = row->redelivered > 0 && may_be_several_consumers(sum, client);
     if (row->records < 0 || are_repeats_ambiguous || kafka_meter_mixes(builder->meter, row->key.topic)) {
         row->redelivered = -1;
     }

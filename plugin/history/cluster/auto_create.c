@@ -17,12 +17,17 @@ struct missing_topic {
     struct kafka_frame_time since;
 };
 
+struct kafka_auto_create {
+    wmem_map_t *missing_topics; /* topic, by name → struct missing_topic */
+};
+
 static wmem_map_t *missing_topics(struct kafka_history *history)
 {
-    if (history->missing_topics == NULL) {
-        history->missing_topics = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
+    if (history->auto_create == NULL) {
+        history->auto_create = wmem_new(history->scope, struct kafka_auto_create);
+        history->auto_create->missing_topics = wmem_map_new(history->scope, kafka_direct_hash, g_direct_equal);
     }
-    return history->missing_topics;
+    return history->auto_create->missing_topics;
 }
 
 static void set_missing(struct kafka_history *history, const struct kafka_topic *name, struct missing_topic missing)
@@ -68,7 +73,7 @@ wmem_array_t *kafka_auto_create_track_response(const struct kafka_decoded *respo
         const struct kafka_topic_status *status = wmem_array_index(topics, i);
         bool is_missing = status->error == KAFKA_ERROR_UNKNOWN_TOPIC_OR_PARTITION ||
                           status->error == KAFKA_ERROR_LEADER_NOT_AVAILABLE;
-        if (status->name.length == 0 || (!is_missing && history->missing_topics == NULL)) {
+        if (status->name.length == 0 || (!is_missing && history->auto_create == NULL)) {
             continue;
         }
         const struct kafka_topic *name = kafka_topic_intern(

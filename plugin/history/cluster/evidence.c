@@ -80,12 +80,11 @@ static bool may_be_former_leader(const struct kafka_decoded *response, const str
     if (request->request_frame < known->named.frame) {
         return true;
     }
-    /* A connection that was opened after the leader was named is taken to lead to it. */
+    /* Assume that a connection opened after the leader was named goes to that leader. */
     if (response->connection->first_frame >= known->named.frame) {
         return false;
     }
-    /* From version 11, it keeps serving Fetch as a follower (KIP-392), unless the request has an old epoch (KIP-320).
-     */
+    /* A former leader still serves Fetch v11+ as a follower (KIP-392), unless the epoch is stale (KIP-320). */
     if (request->api_key == KAFKA_API_FETCH && request->api_version >= 11 && !response->connection->broker.has_epochs) {
         return true;
     }

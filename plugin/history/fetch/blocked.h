@@ -23,7 +23,7 @@ struct kafka_block {
     struct kafka_frame_time first;           /* first response that showed the block */
     struct kafka_frame_time last;            /* latest response that confirmed it */
     uint32_t end_frame;                      /* response that showed its end, or 0; the consumer may also have left */
-    bool is_queued;                          /* private to blocked.c */
+    bool is_queued;                          /* in its connection's queue of blocks that may still be current */
 };
 
 /* Value of kafka_blocked_fetch.offset in a response that lists no partitions because nothing changed. */

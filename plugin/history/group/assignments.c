@@ -15,6 +15,10 @@
 #define EXTRA_PARTITIONS           50000
 #define EXTRA_PARTITIONS_PER_FRAME 16
 
+struct kafka_assignments {
+    uint64_t extra_partitions; /* assigned so far for the further source topics of tasks */
+};
+
 struct topology {
     const struct kafka_decoded *request;
     wmem_array_t *sources; /* of the current subtopology */
@@ -120,12 +124,17 @@ static void set_task_owner(const struct kafka_decoded *response, const struct ka
     wmem_array_t *sources = subtopologies != NULL ? wmem_map_lookup(subtopologies, id) : NULL;
     uint64_t budget = EXTRA_PARTITIONS + (uint64_t)EXTRA_PARTITIONS_PER_FRAME * response->info.at.frame;
 
+    if (history->assignments == NULL) {
+        history->assignments = wmem_new0(history->scope, struct kafka_assignments);
+    }
     for (uint32_t i = 0; i < kafka_list_count(sources); i++) {
-        if (i > 0 && history->extra_task_partitions >= budget) {
-            history->findings_dropped += kafka_list_count(sources) - i;
-            return;
+        if (i > 0) {
+            if (history->assignments->extra_partitions >= budget) {
+                history->findings_dropped += kafka_list_count(sources) - i;
+                return;
+            }
+            history->assignments->extra_partitions++;
         }
-        history->extra_task_partitions += i > 0;
         set_owner(response, member, *(const struct kafka_topic **)wmem_array_index(sources, i), task->partition);
     }
 }

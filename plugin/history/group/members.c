@@ -333,20 +333,25 @@ static bool is_last_join(const struct kafka_member_event *event, const struct ka
     return !event->is_leave && name_equals(event->member, ref->member);
 }
 
+struct kafka_member_activity {
+    struct kafka_frame_time last;                /* its latest message; frame 0 before the first */
+    const struct kafka_session_timeout *timeout; /* since the last accepted request, or NULL */
+};
+
 static const struct kafka_session_timeout *detect_timeout(const struct kafka_decoded *request,
                                                           const struct kafka_member *member)
 {
     const struct kafka_member_ref ref = {member->group, &member->name, .frame = request->info.at.frame};
-    int64_t idle_ms = kafka_time_between(&member->last_activity.time, &request->info.at.time) / KAFKA_MILLISECOND;
+    int64_t idle_ms = kafka_time_between(&member->activity->last.time, &request->info.at.time) / KAFKA_MILLISECOND;
     const struct kafka_member_event *join =
-        member->last_activity.frame != 0 && idle_ms > MIN_TIMEOUT_MS ? search(&ref, is_last_join, NULL) : NULL;
+        member->activity->last.frame != 0 && idle_ms > MIN_TIMEOUT_MS ? search(&ref, is_last_join, NULL) : NULL;
 
     /* A member that has left or was removed has no session that could expire. */
     if (join == NULL || join->session_timeout <= 0 || idle_ms <= join->session_timeout ||
         kafka_members_find_leave(&ref) != NULL) {
         return NULL;
     }
-    const struct kafka_session_timeout timeout = {member->last_activity.frame, idle_ms, join->session_timeout};
+    const struct kafka_session_timeout timeout = {member->activity->last.frame, idle_ms, join->session_timeout};
     return wmem_memdup(request->history->scope, &timeout, sizeof timeout);
 }
 
@@ -358,10 +363,13 @@ const struct kafka_session_timeout *kafka_members_track_activity(const struct ka
     if (member == NULL) {
         return NULL;
     }
+    if (member->activity == NULL) {
+        member->activity = wmem_new0(message->history->scope, struct kafka_member_activity);
+    }
     const struct kafka_session_timeout *timeout = message->info.is_request ? detect_timeout(message, member) : NULL;
     if (timeout != NULL || (contents->has_error && contents->error == 0)) {
-        member->session_timeout = timeout;
+        member->activity->timeout = timeout;
     }
-    member->last_activity = message->info.at;
-    return message->info.is_request ? member->session_timeout : NULL;
+    member->activity->last = message->info.at;
+    return message->info.is_request ? member->activity->timeout : NULL;
 }

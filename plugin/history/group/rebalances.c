@@ -15,6 +15,43 @@
 /* Counts for an unknown assignment. It exceeds any real one, whose arrival may therefore be a revocation. */
 #define UNKNOWN_SIZE UINT32_MAX
 
+/* How far a group is into a rebalance. */
+struct kafka_group_tracker {
+    const struct kafka_member_event *first_request; /* the earliest join or leave since it was stable, or NULL */
+    uint32_t notified_frame; /* when a member first learned of the rebalance from the coordinator, or 0 */
+    uint32_t advanced_frame; /* when a member last received a new generation */
+    int64_t counted_epoch;   /* that `reconciled` refers to */
+    uint32_t reconciled;     /* active members that have reached that epoch */
+    uint64_t assigned;       /* sum of the active members' counted_size */
+    uint64_t peak_assigned;  /* its maximum since the group was stable */
+};
+
+/* A member's part in that. */
+struct kafka_member_tracker {
+    uint32_t request_frame; /* of its last membership request */
+    bool needs_sync;        /* it has sent JoinGroup, but not yet SyncGroup */
+    bool is_resuming;       /* it awaits the assignment of a static member that it replaced in one generation */
+    uint32_t counted_size;  /* of its assignment, as counted in the group's `assigned` */
+    unsigned carried;       /* epochs since the assignment was sent */
+    int64_t counted_epoch;  /* it counts in the group's `reconciled` for this one */
+};
+
+static void ensure_group_tracker(wmem_allocator_t *scope, struct kafka_group *group)
+{
+    if (group->tracker == NULL) {
+        group->tracker = wmem_new0(scope, struct kafka_group_tracker);
+    }
+}
+
+/* Call before a message changes a member. An active member and its group therefore always have their trackers. */
+static void ensure_trackers(wmem_allocator_t *scope, struct kafka_member *member)
+{
+    ensure_group_tracker(scope, member->group);
+    if (member->tracker == NULL) {
+        member->tracker = wmem_new0(scope, struct kafka_member_tracker);
+    }
+}
+
 static void publish(const struct kafka_decoded *message, const struct kafka_member *member, struct kafka_event event)
 {
     event.group = message->sender->group;
@@ -25,11 +62,11 @@ static void publish(const struct kafka_decoded *message, const struct kafka_memb
 /* Returns the number of active members that have reached the group's epoch. */
 static uint32_t *reconciled_count(struct kafka_group *group)
 {
-    if (group->counted_epoch != group->epoch) {
-        group->counted_epoch = group->epoch;
-        group->reconciled = 0;
+    if (group->tracker->counted_epoch != group->epoch) {
+        group->tracker->counted_epoch = group->epoch;
+        group->tracker->reconciled = 0;
     }
-    return &group->reconciled;
+    return &group->tracker->reconciled;
 }
 
 static void deactivate(struct kafka_member *member)
@@ -38,11 +75,11 @@ static void deactivate(struct kafka_member *member)
         return;
     }
     uint32_t *reconciled = reconciled_count(member->group);
-    if (member->counted_epoch == member->group->epoch && *reconciled > 0) {
+    if (member->tracker->counted_epoch == member->group->epoch && *reconciled > 0) {
         (*reconciled)--;
     }
-    member->counted_epoch = -1;
-    member->group->assigned -= member->counted_size;
+    member->tracker->counted_epoch = -1;
+    member->group->tracker->assigned -= member->tracker->counted_size;
     member->is_active = false;
     g_queue_unlink(&member->group->active, &member->link);
 }
@@ -80,14 +117,14 @@ static void activate(struct kafka_member *member, const struct kafka_frame_time 
     member->is_active = true;
     member->is_gone = false;
     member->answered = *now;
-    member->counted_epoch = member->generation;
+    member->tracker->counted_epoch = member->generation;
     g_queue_push_tail_link(&group->active, &member->link);
     if (member->generation == group->epoch) {
         (*reconciled_count(group))++;
     }
-    member->counted_size = member->assignment != NULL ? kafka_list_count(member->assignment) : UNKNOWN_SIZE;
-    group->assigned += member->counted_size;
-    group->peak_assigned = MAX(group->peak_assigned, group->assigned);
+    member->tracker->counted_size = member->assignment != NULL ? kafka_list_count(member->assignment) : UNKNOWN_SIZE;
+    group->tracker->assigned += member->tracker->counted_size;
+    group->tracker->peak_assigned = MAX(group->tracker->peak_assigned, group->tracker->assigned);
     drop_expired(group, now);
     member->group_size = group->active.length;
     if (member->assignment != NULL) {
@@ -98,26 +135,26 @@ static void activate(struct kafka_member *member, const struct kafka_frame_time 
 /* Keeps the earliest join or leave since the group was stable. */
 static void track_cause(struct kafka_group *group, const struct kafka_member_event *event)
 {
-    const struct kafka_member_event *first = group->first_request;
+    const struct kafka_member_event *first = group->tracker->first_request;
 
     if (first == NULL || first->is_rejected || event->at.frame < first->at.frame) {
-        group->first_request = event;
+        group->tracker->first_request = event;
     }
 }
 
 /* Records that the coordinator has revealed a rebalance to a member that did not ask for it. */
 static void track_notification(struct kafka_group *group, const struct kafka_frame_time *now)
 {
-    if (group->notified_frame == 0) {
-        group->notified_frame = now->frame;
+    if (group->tracker->notified_frame == 0) {
+        group->tracker->notified_frame = now->frame;
     }
 }
 
 static void reset_rebalance(struct kafka_group *group)
 {
-    group->first_request = NULL;
-    group->notified_frame = 0;
-    group->peak_assigned = group->assigned;
+    group->tracker->first_request = NULL;
+    group->tracker->notified_frame = 0;
+    group->tracker->peak_assigned = group->tracker->assigned;
 }
 
 /* A LeaveGroup request is a removal if it names several members, only an instance ID, or another client's member. */
@@ -132,9 +169,10 @@ static void track_leave(const struct kafka_decoded *request, struct kafka_member
         event->is_removal = has_several || is_foreign || (member == NULL && event->instance != NULL);
     }
     if (member != NULL) {
+        ensure_trackers(request->history->scope, member);
         deactivate(member);
         member->is_gone = true;
-        member->request_frame = request->info.at.frame;
+        member->tracker->request_frame = request->info.at.frame;
     }
     if (member == NULL || member->generation != KAFKA_EPOCH_STATIC_LEAVE) {
         track_cause(request->sender->group, event);
@@ -146,14 +184,14 @@ static void track_request(const struct kafka_decoded *message, struct kafka_memb
                           const struct kafka_membership *request)
 {
     /* A response that was not captured may have changed the assignment. */
-    if (member->is_pending || message->connection->lost_frame > member->request_frame ||
+    if (member->is_pending || message->connection->lost_frame > member->tracker->request_frame ||
         (request->generation >= 0 && member->generation != request->generation)) {
         member->assignment = NULL;
     }
-    member->request_frame = message->info.at.frame;
+    member->tracker->request_frame = message->info.at.frame;
     member->is_pending = true;
     if (message->info.api_key != KAFKA_API_HEARTBEAT) {
-        member->needs_sync = message->info.api_key == KAFKA_API_JOIN_GROUP;
+        member->tracker->needs_sync = message->info.api_key == KAFKA_API_JOIN_GROUP;
     }
     member->has_generation = request->has_generation;
     member->generation = request->generation;
@@ -182,7 +220,9 @@ static int64_t time_since(const struct kafka_member_event *request, const struct
 
 const struct kafka_member_event *kafka_rebalances_pending(const struct kafka_group *group)
 {
-    return group->first_request != NULL && !group->first_request->is_rejected ? group->first_request : NULL;
+    const struct kafka_member_event *first = group->tracker != NULL ? group->tracker->first_request : NULL;
+
+    return first != NULL && !first->is_rejected ? first : NULL;
 }
 
 /* `is_observed` is false if the capture does not show when the group reached this generation. */
@@ -195,7 +235,8 @@ static void complete_rebalance(const struct kafka_decoded *message, int64_t gene
         first = NULL;
     }
     /* A request that follows a notification is not the cause: the rebalance was already under way. */
-    bool is_cause = first != NULL && (group->notified_frame == 0 || first->at.frame < group->notified_frame);
+    bool is_cause =
+        first != NULL && (group->tracker->notified_frame == 0 || first->at.frame < group->tracker->notified_frame);
     const struct kafka_event event = {
         KAFKA_EVENT_REBALANCE_COMPLETED,
         .rebalance = {is_cause ? first : NULL, time_since(first, &group->changed), generation}};
@@ -219,7 +260,8 @@ static void complete_rebalance(const struct kafka_decoded *message, int64_t gene
 static bool is_reconciled(struct kafka_group *group)
 {
     return *reconciled_count(group) == group->active.length &&
-           (group->assigned == group->peak_assigned || least_recent(group)->answered.frame >= group->advanced_frame);
+           (group->tracker->assigned == group->tracker->peak_assigned ||
+            least_recent(group)->answered.frame >= group->tracker->advanced_frame);
 }
 
 /* Ends a rebalance that only awaited further heartbeats, because an accepted join or leave starts the next one. */
@@ -228,8 +270,8 @@ static void complete_previous(const struct kafka_decoded *message, const struct 
     struct kafka_group *group = message->sender->group;
 
     if (group->type != KAFKA_GROUP_CLASSIC && group->epoch != group->stable_epoch && group->active.length > 0 &&
-        *reconciled_count(group) == group->active.length && group->advanced_frame != 0 &&
-        group->changed.frame < request->at.frame && group->first_request != request) {
+        *reconciled_count(group) == group->active.length && group->tracker->advanced_frame != 0 &&
+        group->changed.frame < request->at.frame && group->tracker->first_request != request) {
         complete_rebalance(message, group->epoch, true);
         if (request->is_leave) {
             track_cause(group, request);
@@ -241,7 +283,7 @@ static void complete_previous(const struct kafka_decoded *message, const struct 
 static void carry_assignment(struct kafka_member *member, struct kafka_membership *now)
 {
     if (now->assignment != NULL) {
-        member->carried = 0;
+        member->tracker->carried = 0;
         return;
     }
     /* A static member keeps its partitions while it is away. */
@@ -250,8 +292,8 @@ static void carry_assignment(struct kafka_member *member, struct kafka_membershi
         return;
     }
     if (kafka_list_count(member->assignment) > MAX_CARRIED) {
-        bool is_exhausted = member->carried >= MAX_CARRIED;
-        member->carried++;
+        bool is_exhausted = member->tracker->carried >= MAX_CARRIED;
+        member->tracker->carried++;
         if (is_exhausted) {
             return;
         }
@@ -332,7 +374,7 @@ static void track_unseen(const struct kafka_decoded *response, const struct kafk
         is_seen = is_whole && !group->has_unseen_members && member->generation <= group->stable_epoch + 2;
         group->has_unseen_members = !is_whole;
     }
-    if (!is_seen && !member->is_resuming) {
+    if (!is_seen && !member->tracker->is_resuming) {
         group->unseen_frame = response->info.at.frame;
     }
 }
@@ -359,7 +401,7 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
         reset_rebalance(group);
     }
     if (request != NULL && request->instance != NULL) {
-        member->is_resuming =
+        member->tracker->is_resuming =
             replace_instance(message, member, request->instance) && member->generation == group->stable_epoch;
     }
     activate(member, &message->info.at);
@@ -373,12 +415,12 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     }
     if (is_new) {
         group->changed = message->info.at;
-        group->advanced_frame = message->info.at.frame;
+        group->tracker->advanced_frame = message->info.at.frame;
     }
     if (member->assignment != NULL && member->assignment != previous) {
         group->changed = message->info.at;
         track_unseen(message, member, epoch, silent);
-        member->is_resuming = false;
+        member->tracker->is_resuming = false;
         kafka_assignments_track(message, member);
         publish(message, member, (struct kafka_event){.kind = KAFKA_EVENT_ASSIGNMENT_CHANGED});
     }
@@ -392,7 +434,7 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
             track_notification(group, &message->info.at);
         }
         if (is_reconciled(group)) {
-            complete_rebalance(message, group->epoch, group->advanced_frame != 0);
+            complete_rebalance(message, group->epoch, group->tracker->advanced_frame != 0);
         }
     }
 }
@@ -434,7 +476,7 @@ static enum kafka_group_type group_type(int16_t api_key)
 /* The response to a heartbeat may be captured after the member's request to leave, and must not bring it back. */
 static bool has_left_since(const struct kafka_decoded *response, const struct kafka_member *member)
 {
-    return member->is_gone && member->request_frame > response->exchange->request_frame &&
+    return member->is_gone && member->tracker->request_frame > response->exchange->request_frame &&
            response->info.api_key != KAFKA_API_SYNC_GROUP && kafka_exchange_state(response)->member_event == NULL;
 }
 
@@ -448,11 +490,13 @@ static void track_member(const struct kafka_decoded *message)
         kafka_membership_read(history->scope, message->pool, &message->info.body, protocol_type);
     struct kafka_member *member =
         now.member.length > 0 ? kafka_member_intern(history->model, sender->group, now.member) : sender->member;
-    struct kafka_member anonymous = {.group = sender->group};
+    struct kafka_member_tracker anonymous_tracker = {0};
+    struct kafka_member anonymous = {.group = sender->group, .tracker = &anonymous_tracker};
 
     if (member == NULL) {
         member = &anonymous;
     }
+    ensure_trackers(history->scope, member);
     member->client = sender->client;
     member->is_classic = group_type(message->info.api_key) == KAFKA_GROUP_CLASSIC;
     if (state->member_event != NULL && !state->member_event->is_leave) {
@@ -476,6 +520,7 @@ void kafka_rebalances_track(const struct kafka_decoded *message)
     if (message->sender->group == NULL) {
         return;
     }
+    ensure_group_tracker(message->history->scope, message->sender->group);
     if (message->info.api_key != KAFKA_API_LEAVE_GROUP) {
         track_member(message);
     }
@@ -494,6 +539,7 @@ void kafka_rebalances_track_answer(const struct kafka_decoded *response)
     if (member == NULL) {
         return;
     }
+    ensure_trackers(response->history->scope, member);
     if (response->info.api_key == KAFKA_API_HEARTBEAT) {
         member->is_pending = false; /* The response never changes the assignment. */
     }
@@ -507,7 +553,7 @@ void kafka_rebalances_track_answer(const struct kafka_decoded *response)
         member->group->type = KAFKA_GROUP_CLASSIC;
         activate(member, &response->info.at);
         /* The SyncGroup response preceded the capture or is missing from it. */
-        if (!member->needs_sync && member->generation > member->group->stable_epoch) {
+        if (!member->tracker->needs_sync && member->generation > member->group->stable_epoch) {
             complete_rebalance(response, member->generation, false);
         }
     }

@@ -13,6 +13,15 @@ struct attempt {
     const struct kafka_exchange *acknowledged; /* in the first attempt: the exchange that succeeded first, or NULL */
 };
 
+struct kafka_outcomes {
+    wmem_map_t *attempts; /* set of struct attempt, by exchange and partition */
+};
+
+/* The batches of one Produce request that were sent more than once. */
+struct kafka_exchange_attempts {
+    wmem_array_t *all; /* struct attempt * */
+};
+
 static unsigned hash_attempt(const void *key)
 {
     const struct attempt *attempt = key;
@@ -31,11 +40,11 @@ static gboolean is_same_attempt(const void *a, const void *b)
 static struct attempt *find_attempt(const struct kafka_history *history, const struct kafka_exchange *exchange,
                                     const struct kafka_partition *partition)
 {
-    if (exchange->state == NULL || exchange->state->retries == NULL) {
+    if (exchange->state == NULL || exchange->state->attempts == NULL) {
         return NULL;
     }
     const struct attempt key = {exchange, .partition = partition};
-    return wmem_map_lookup(history->attempts, &key);
+    return wmem_map_lookup(history->outcomes->attempts, &key);
 }
 
 static void apply_response(const struct attempt *attempt)
@@ -51,6 +60,16 @@ static void apply_response(const struct attempt *attempt)
     }
 }
 
+static void add_to_exchange(struct kafka_history *history, struct kafka_exchange *exchange, struct attempt *attempt)
+{
+    struct kafka_exchange_state *state = kafka_exchange_state_ensure(history, exchange);
+
+    if (state->attempts == NULL) {
+        state->attempts = wmem_new0(history->scope, struct kafka_exchange_attempts);
+    }
+    kafka_list_add(&state->attempts->all, history->scope, (const void *)&attempt, sizeof(struct attempt *));
+}
+
 static struct attempt *ensure_attempt(struct kafka_history *history, struct kafka_exchange *exchange,
                                       const struct kafka_partition *partition, struct attempt *first)
 {
@@ -63,9 +82,8 @@ static struct attempt *ensure_attempt(struct kafka_history *history, struct kafk
             .partition = partition,
             .first = first != NULL ? first : attempt,
         };
-        wmem_map_insert(history->attempts, attempt, attempt);
-        kafka_list_add(&kafka_exchange_state_ensure(history, exchange)->retries, history->scope, &attempt,
-                       sizeof(struct attempt *));
+        wmem_map_insert(history->outcomes->attempts, attempt, attempt);
+        add_to_exchange(history, exchange, attempt);
         apply_response(attempt);
     }
     return attempt;
@@ -74,18 +92,20 @@ static struct attempt *ensure_attempt(struct kafka_history *history, struct kafk
 void kafka_outcome_track_retry(struct kafka_history *history, struct kafka_exchange *original,
                                struct kafka_exchange *retry, const struct kafka_partition *partition)
 {
-    if (history->attempts == NULL) {
-        history->attempts = wmem_map_new(history->scope, hash_attempt, is_same_attempt);
+    if (history->outcomes == NULL) {
+        history->outcomes = wmem_new(history->scope, struct kafka_outcomes);
+        history->outcomes->attempts = wmem_map_new(history->scope, hash_attempt, is_same_attempt);
     }
     (void)ensure_attempt(history, retry, partition, ensure_attempt(history, original, partition, NULL));
 }
 
 void kafka_outcome_track_response(const struct kafka_exchange *exchange)
 {
-    wmem_array_t *retries = exchange->state != NULL ? exchange->state->retries : NULL;
-
-    for (uint32_t i = 0; i < kafka_list_count(retries); i++) {
-        apply_response(*(struct attempt **)wmem_array_index(retries, i));
+    if (exchange->state == NULL || exchange->state->attempts == NULL) {
+        return;
+    }
+    KAFKA_FOR_EACH (const struct attempt, attempt, exchange->state->attempts->all) {
+        apply_response(attempt);
     }
 }
 

@@ -19,6 +19,10 @@
 
 uint64_t kafka_tracked_connections;
 
+struct kafka_tcp_order {
+    wmem_tree_t *by_first_frame; /* inverted frame number → struct kafka_tcp */
+};
+
 /* Returns by how many bytes a sequence number precedes (negative) or follows those of the flow, or else 0. */
 static int64_t distance_from(const struct kafka_tcp_flow *flow, uint32_t sequence)
 {
@@ -144,9 +148,14 @@ static struct kafka_tcp_flow *join_redirected(const struct kafka_tcp_connections
 /* Adds a connection to the list, in the order of the first frames. One that was deferred may precede others. */
 static void insert_in_order(struct kafka_tcp_connections *all, struct kafka_tcp *tcp)
 {
+    if (all->order == NULL) {
+        all->order = wmem_new(all->scope, struct kafka_tcp_order);
+        all->order->by_first_frame = wmem_tree_new(all->scope);
+    }
+    wmem_tree_t *by_first_frame = all->order->by_first_frame;
     /* The keys are inverted, because the tree finds only the next lower one. */
     uint32_t key = ~tcp->first.frame;
-    const struct kafka_tcp *later = key > 0 ? wmem_tree_lookup32_le(all->by_first_frame, key - 1) : NULL;
+    const struct kafka_tcp *later = key > 0 ? wmem_tree_lookup32_le(by_first_frame, key - 1) : NULL;
 
     if (later != NULL) {
         tcp->next = kafka_tcp_original(later->flows)->tcp;
@@ -159,8 +168,8 @@ static void insert_in_order(struct kafka_tcp_connections *all, struct kafka_tcp 
     if (tcp->previous != NULL) {
         tcp->previous->next = tcp;
     }
-    if (wmem_tree_lookup32(all->by_first_frame, key) == NULL) {
-        wmem_tree_insert32(all->by_first_frame, key, tcp);
+    if (wmem_tree_lookup32(by_first_frame, key) == NULL) {
+        wmem_tree_insert32(by_first_frame, key, tcp);
     }
 }
 

@@ -17,6 +17,14 @@
 /* Units of the budget for looking for a file. */
 #define IMPORT_COST 256
 
+/* The latest result of compiling a definition, and what it was based on. */
+struct kafka_compilation {
+    struct kafka_compiled_schema compiled;
+    uint64_t generation; /* of the store when the references were last looked up */
+    uint64_t visit;      /* the last traversal that reached the definition */
+    uint64_t sources;    /* identifies the definitions that went into `compiled`, excluding imported files */
+};
+
 /* A definition followed by those it refers to, each once. */
 struct closure {
     struct kafka_schemas *schemas;
@@ -47,10 +55,21 @@ static bool spend(struct closure *closure, size_t units)
            fail_by_limit(closure, KAFKA_BUDGET_ERROR);
 }
 
+static struct kafka_compilation *ensure_compilation(const struct kafka_schemas *schemas,
+                                                    struct kafka_definition *definition)
+{
+    if (definition->compilation == NULL) {
+        definition->compilation = wmem_new0(schemas->scope, struct kafka_compilation);
+    }
+    return definition->compilation;
+}
+
 static void include(struct closure *closure, struct kafka_definition *definition)
 {
-    if (definition->visit != closure->schemas->visits && closure->count < G_N_ELEMENTS(closure->definitions)) {
-        definition->visit = closure->schemas->visits;
+    struct kafka_compilation *compilation = ensure_compilation(closure->schemas, definition);
+
+    if (compilation->visit != closure->schemas->visits && closure->count < G_N_ELEMENTS(closure->definitions)) {
+        compilation->visit = closure->schemas->visits;
         closure->definitions[closure->count++] = definition;
     }
 }
@@ -310,6 +329,7 @@ static uint64_t identify_sources(const struct closure *closure)
 /* Earlier results stay allocated, because callers may still point into them. */
 static void update(struct kafka_schemas *schemas, struct kafka_definition *definition)
 {
+    struct kafka_compilation *compilation = ensure_compilation(schemas, definition);
     struct closure closure = {.schemas = schemas};
     struct kafka_compiled_schema compiled = {0};
 
@@ -317,8 +337,8 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
     include(&closure, definition);
     bool is_resolved = definition->format == KAFKA_SCHEMA_JSON || include_references(&closure);
     uint64_t sources = is_resolved ? identify_sources(&closure) : 0;
-    if (is_resolved && sources == definition->sources && !definition->compiled.is_limit) {
-        definition->compiled.is_unconfirmed = closure.is_unconfirmed;
+    if (is_resolved && sources == compilation->sources && !compilation->compiled.is_limit) {
+        compilation->compiled.is_unconfirmed = closure.is_unconfirmed;
         return;
     }
     if (definition->format == KAFKA_SCHEMA_JSON) {
@@ -329,13 +349,13 @@ static void update(struct kafka_schemas *schemas, struct kafka_definition *defin
         compiled.protobuf = parse_protobuf(&closure);
     }
     if (compiled.avro == NULL && compiled.protobuf == NULL && closure.error[0] != '\0') {
-        compiled.error = describe_failure(&closure, definition->compiled.error);
+        compiled.error = describe_failure(&closure, compilation->compiled.error);
         compiled.is_limit = closure.is_limit;
     }
     compiled.is_by_name = closure.is_by_name;
     compiled.is_unconfirmed = closure.is_unconfirmed;
-    definition->sources = sources;
-    definition->compiled = compiled;
+    compilation->sources = sources;
+    compilation->compiled = compiled;
 }
 
 struct kafka_compiled_schema kafka_schemas_compile(struct kafka_schemas *schemas,
@@ -346,9 +366,10 @@ struct kafka_compiled_schema kafka_schemas_compile(struct kafka_schemas *schemas
     if (definition->text == NULL) {
         return (struct kafka_compiled_schema){.error = "the file is missing, unreadable or too large"};
     }
-    if (definition->generation != schemas->generation) {
+    struct kafka_compilation *compilation = ensure_compilation(schemas, definition);
+    if (compilation->generation != schemas->generation) {
         update(schemas, definition);
-        definition->generation = schemas->generation;
+        compilation->generation = schemas->generation;
     }
-    return definition->compiled;
+    return compilation->compiled;
 }

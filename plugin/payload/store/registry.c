@@ -310,6 +310,22 @@ struct schema_write {
     struct kafka_stored_schema *stored;
 };
 
+/* What a Produce request has added to the store, until its response arrives. */
+struct kafka_schema_writes {
+    wmem_array_t *all; /* struct schema_write */
+};
+
+static void add_write(const struct kafka_decoded *request, const struct schema_write *write)
+{
+    struct kafka_history *history = request->history;
+    struct kafka_exchange_state *state = kafka_exchange_state_ensure(history, request->exchange);
+
+    if (state->schema_writes == NULL) {
+        state->schema_writes = wmem_new0(history->scope, struct kafka_schema_writes);
+    }
+    kafka_list_add(&state->schema_writes->all, history->scope, write, sizeof *write);
+}
+
 static void track_write(const struct kafka_decoded *message, const struct kafka_partition *partition,
                         const struct kafka_cursor *records)
 {
@@ -323,16 +339,18 @@ static void track_write(const struct kafka_decoded *message, const struct kafka_
     history->schemas->written = NULL;
     for (unsigned i = 0; i < written->len; i++) {
         const struct schema_write write = {partition, written->pdata[i]};
-        kafka_list_add(&kafka_exchange_state_ensure(history, message->exchange)->schema_writes, history->scope, &write,
-                       sizeof write);
+        add_write(message, &write);
     }
     g_ptr_array_unref(written);
 }
 
 static void track_outcome(const struct kafka_history *history, const struct kafka_exchange *exchange)
 {
-    wmem_array_t *writes = exchange->state != NULL ? g_steal_pointer(&exchange->state->schema_writes) : NULL;
-
+    if (exchange->state == NULL || exchange->state->schema_writes == NULL) {
+        return;
+    }
+    wmem_array_t *writes = exchange->state->schema_writes->all;
+    exchange->state->schema_writes = NULL;
     for (uint32_t i = 0; i < kafka_list_count(writes); i++) {
         const struct schema_write *write = wmem_array_index(writes, i);
         struct kafka_produce_outcome outcome = kafka_outcome_find(history, exchange, write->partition);

@@ -28,14 +28,9 @@ struct kafka_definition {
     const char *directory;   /* of its file, or NULL */
     const char **references; /* two keys each; the second, which may be empty, is tried if the first is unknown */
     unsigned reference_count;
-    /* Private to store.c. */
-    struct kafka_stored_schema *embedded;
-    bool is_confirmed; /* under at least one key */
-    /* Private to compile.c. */
-    struct kafka_compiled_schema compiled;
-    uint64_t generation; /* of the store when the references were last looked up */
-    uint64_t visit;      /* the last traversal that reached this definition */
-    uint64_t sources;    /* identifies the definitions that went into `compiled`, excluding imported files */
+    struct kafka_stored_schema *embedded;  /* as the schema of an Avro container, or NULL */
+    bool is_confirmed;                     /* under at least one key */
+    struct kafka_compilation *compilation; /* defined in compile.c; NULL until needed */
 };
 
 struct kafka_stored_schema {

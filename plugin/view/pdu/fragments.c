@@ -17,24 +17,29 @@ static int hf_reassembled_length = -1;
 static int hf_reassembled_in = -1;
 static int ett_fragments = -1;
 
-/* A node of a list in connection->fragments. */
+/* Leads from a frame to a message that a later frame completed. */
 struct fragment_link {
     const struct fragment_link *next; /* in the same frame, or NULL */
     const struct kafka_fragment *fragment;
     const struct kafka_reassembled *message;
 };
 
+struct kafka_fragment_links {
+    wmem_map_t *by_frame; /* frame → list of struct fragment_link */
+};
+
 void kafka_fragments_track(struct kafka_connection *connection, const struct kafka_reassembled *message)
 {
     if (connection->fragments == NULL) {
-        connection->fragments = wmem_map_new(connection->scope, kafka_direct_hash, g_direct_equal);
+        connection->fragments = wmem_new(connection->scope, struct kafka_fragment_links);
+        connection->fragments->by_frame = wmem_map_new(connection->scope, kafka_direct_hash, g_direct_equal);
     }
     for (uint32_t i = 0; i < message->fragment_count; i++) {
         const struct kafka_fragment *fragment = &message->fragments[i];
         if (fragment->at.frame != message->frame) {
             struct fragment_link *link = wmem_new(connection->scope, struct fragment_link);
             *link = (struct fragment_link){.fragment = fragment, .message = message};
-            link->next = wmem_map_insert(connection->fragments, GUINT_TO_POINTER(fragment->at.frame), link);
+            link->next = wmem_map_insert(connection->fragments->by_frame, GUINT_TO_POINTER(fragment->at.frame), link);
         }
     }
 }
@@ -111,8 +116,9 @@ tvbuff_t *kafka_fragments_show(tvbuff_t *segment, packet_info *pinfo, proto_tree
 size_t kafka_fragments_show_links(tvbuff_t *segment, const packet_info *pinfo, proto_tree *tree,
                                   const struct kafka_segment_range *range)
 {
-    wmem_map_t *all = range->connection->fragments;
-    const struct fragment_link *link = all != NULL ? wmem_map_lookup(all, GUINT_TO_POINTER(pinfo->num)) : NULL;
+    const struct kafka_fragment_links *all = range->connection->fragments;
+    const struct fragment_link *link =
+        all != NULL ? wmem_map_lookup(all->by_frame, GUINT_TO_POINTER(pinfo->num)) : NULL;
     uint32_t linked_frame = 0;
     size_t total = 0;
 

@@ -69,7 +69,7 @@ static const struct kafka_tcp *greet(struct kafka_tcp_connections *all, const ch
 
     put_hello(&stream, name, 32);
     send_part(tcp, &stream, 0, stream.size, missing);
-    assert_int_equal(all->tls_held_size, 0);
+    assert_int_equal(all->tls.held_size, 0);
     return tcp;
 }
 
@@ -121,7 +121,7 @@ static void test_segments_in_any_order(void **state)
             assert_non_null(tcp->server_name);
             assert_string_equal(tcp->server_name, "one");
             assert_int_equal(tcp->has_proxy_header, i / 2 == 1);
-            assert_int_equal(all->tls_held_size, 0);
+            assert_int_equal(all->tls.held_size, 0);
         }
     }
 }
@@ -151,7 +151,7 @@ static void test_incomplete_hellos_are_bounded(void **state)
     for (int i = 0; i < 5000; i++) {
         send_part(open_tcp(all), &stream, 0, 2000, 0);
     }
-    assert_true(all->tls_held_size > 0 && all->tls_held_size <= 8 << 20);
+    assert_true(all->tls.held_size > 0 && all->tls.held_size <= 8 << 20);
     send_part(open_tcp(all), &stream, 0, stream.size, 0);
     assert_string_equal(all->newest->server_name, "one");
 }

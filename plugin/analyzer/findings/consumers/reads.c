@@ -171,7 +171,7 @@ static const struct kafka_partition *find_partition(const struct kafka_partition
     return NULL;
 }
 
-/* Returns whether a group uses the classic protocol, and the capture has as many members as its leader was told of. */
+/* Returns whether a group is classic, and the capture shows at least as many members as the leader's roster lists. */
 static bool shows_all_members(const struct kafka_group *group)
 {
     return group != NULL && group->type == KAFKA_GROUP_CLASSIC &&
@@ -244,7 +244,7 @@ static void report_topics(const struct kafka_consumptions *state, struct kafka_f
     }
 }
 
-/* Returns whether a consumer commits well within MIN_TRAIL, in any partition. `consumer` may be NULL. */
+/* Returns whether a consumer commits more often than every MIN_TRAIL, in any partition. `consumer` may be NULL. */
 static bool commits_often(const struct kafka_consumer *consumer)
 {
     if (consumer == NULL) {

@@ -20,7 +20,7 @@
 #define MIN_MIXED_SHARE 6
 #define MIN_MIXED_COUNT 4
 
-/* Counts of one client's keys or values in a topic, with and without a schema ID, from the first one without. */
+/* Counts of one client's keys or values in a topic, with and without a schema ID, since the first that had none. */
 struct mix {
     uint64_t framed;
     uint64_t unframed;

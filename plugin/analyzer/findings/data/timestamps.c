@@ -26,7 +26,7 @@
 #define MIN_LATE_MS  20000
 #define MIN_LATE_RUN 5 /* fewer can be a single delayed request */
 
-/* A timestamp that is over this many times the clock's seconds has a finer unit. Milliseconds give a factor of 1000. */
+/* A timestamp over this many times the Unix time in seconds is finer than milliseconds, whose ratio is 1000. */
 #define MAX_MILLISECOND_SCALE 500000
 
 enum problem { NONE, ANCIENT, FUTURE, OLD, LATE };

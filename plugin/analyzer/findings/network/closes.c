@@ -625,7 +625,7 @@ static bool is_recurring(const struct series *series)
     return series->recurrences >= MIN_RECURRENCES && series->is_lasting;
 }
 
-/* Returns whether a restart of the broker does not explain the drops. */
+/* Returns whether the drops deserve at least a warning. Most causes need evidence against a broker restart. */
 static bool is_harmful(const struct series *series)
 {
     switch (series->first.cause) {

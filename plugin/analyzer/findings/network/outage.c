@@ -228,7 +228,7 @@ static void observe_led(const struct kafka_finding_report *report, struct kafka_
     }
 }
 
-/* Returns whether clients had no other broker to turn to. */
+/* Returns whether no other broker is known that clients could have used instead. */
 static bool is_only_broker(const struct scan *scan, const struct outage *outage)
 {
     if (outage->listener == &unknown_listener || outage->listener->is_only_broker) {
@@ -239,7 +239,7 @@ static bool is_only_broker(const struct scan *scan, const struct outage *outage)
     return named != NULL && named->is_only_broker && !named->is_shared;
 }
 
-/* Returns whether a broker stopped acknowledging data, as a host does that has lost power. */
+/* Returns whether a broker stopped acknowledging data, as happens when its host loses power. */
 static bool has_vanished(const struct scan *scan, const struct outage *outage)
 {
     if (outage->stuck == 0) {
@@ -312,7 +312,7 @@ static void report_down(const struct scan *scan, const struct outage *outage)
 }
 
 /* Returns whether the failures were at an advertised address that never sent data, and was still needed. */
-static bool is_advertised_in_vain(const struct outage *outage)
+static bool is_advertised_but_unreachable(const struct outage *outage)
 {
     const struct kafka_listener *listener = outage->listener;
 
@@ -328,7 +328,7 @@ static bool is_advertised_in_vain(const struct outage *outage)
     return is_still_advertised || kafka_evidence_duration(&outage->evidence) >= MIN_LONG_OUTAGE;
 }
 
-/* Returns whether Metadata shows that the broker is alive: it is the only one, or stayed longer than a dead one. */
+/* Returns whether Metadata shows that the broker is alive: it is the only one, or is listed past the fencing delay. */
 static bool is_running(const struct outage *outage)
 {
     const struct kafka_frame_time *listed = &outage->silence->listed;
@@ -356,7 +356,7 @@ static void report_unreachable(struct kafka_finding_report *report, const struct
     const struct kafka_dns_query *answer = outage->server->tcp->dns_answer;
     bool is_named = broker->endpoint.length == 0;
 
-    if (!is_advertised_in_vain(outage)) {
+    if (!is_advertised_but_unreachable(outage)) {
         return;
     }
     struct kafka_evidence evidence = {0};

@@ -260,7 +260,7 @@ static bool has_lasted(const struct failures *run, bool is_running, bool has_rec
     return !has_recovered && duration >= KAFKA_MAX_FENCING_DELAY;
 }
 
-/* Returns whether a Kafka client asked for a leader, or still cannot resolve a broker that was never absent. */
+/* Returns whether the host is a Kafka client, and the broker is a leader, or was never absent and is unreachable. */
 static bool needs_broker(const struct scan *scan, const struct kafka_dns_query *query, bool has_recovered)
 {
     const struct kafka_lookups *lookups = query->lookups;
@@ -413,7 +413,7 @@ static bool ends_lookup(const struct kafka_dns_query *query, uint32_t connected,
  * Returns whether the host continued as if a query had been answered. `connected` is the frame of its next connection,
  * or UINT32_MAX. `resolved` is that of the latest answer with an address, or 0.
  */
-static bool has_gone_on(const struct kafka_dns_query *query, uint32_t connected, uint32_t resolved)
+static bool has_proceeded(const struct kafka_dns_query *query, uint32_t connected, uint32_t resolved)
 {
     bool connected_before_retry = !query->is_ipv6 && connected < query->last_sent.frame;
     bool connected_without_answer = connected != UINT32_MAX && resolved < query->sent.frame;
@@ -438,8 +438,8 @@ static void scan_delay(const struct scan *scan, const struct kafka_dns_query *qu
         return;
     }
     /* Ignore retries if the capture may have missed the response. */
-    if (query->has_retries &&
-        (has_gone_on(query, connected, resolved) || may_lack_packets(scan, &lookups->host, query->first->sent.frame))) {
+    if (query->has_retries && (has_proceeded(query, connected, resolved) ||
+                               may_lack_packets(scan, &lookups->host, query->first->sent.frame))) {
         return;
     }
     struct resolver *resolver =

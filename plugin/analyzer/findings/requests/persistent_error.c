@@ -638,7 +638,7 @@ static struct kafka_lru *find_unresolved(const struct state *state, const struct
     return found;
 }
 
-/* Adds a sentence about a failure that no success followed. It names the client and partition if they may differ. */
+/* Adds a sentence about a failure that no success followed. It names the client and partition if there are several. */
 static void observe_unresolved(const struct kafka_finding_report *report, struct kafka_finding *finding,
                                const struct series *series, const struct kafka_occurrence *failure)
 {

@@ -45,8 +45,8 @@ static bool is_transition(const struct kafka_model *model, struct kafka_lru *sta
     const struct kafka_timeline_event **last = (const struct kafka_timeline_event **)kafka_lru_get(states, &key);
 
     bool is_unchanged = *last != NULL && (*last)->kind == event->kind;
-    bool lacks_loss = *last == NULL && event->needs_loss;
-    if (is_unchanged || lacks_loss) {
+    bool was_never_lost = *last == NULL && event->needs_loss;
+    if (is_unchanged || was_never_lost) {
         return false;
     }
     if (*last != NULL && event->kind == KAFKA_TIMELINE_BROKER_BACK) {

@@ -2,7 +2,7 @@
 """
 Records the captures and application logs in data/ on a two-broker cluster. This takes a few minutes.
 
-Requires pip and the tools listed in tests/common/broker.py. Run tests/analyzer/report/test_applications.py afterwards: it also
+Requires pip and the tools listed in tests/common/broker.py. Run ../test_applications.py afterwards: it also
 checks that the captures contain the intended situations, some of which depend on timing.
 """
 
