@@ -49,7 +49,7 @@ kafka_add_library(
 target_include_directories(kafka_history SYSTEM PUBLIC "${Wireshark_INCLUDE_DIR}")
 target_link_libraries(kafka_history PUBLIC kafka_wire wsutil PkgConfig::GLIB)
 
-# The same goes for the analyzer, except for its tables and its connection to the dissector.
+# The detectors, measurements and redaction do not need epan either.
 if(KAFKA_ANALYZER)
     kafka_add_library(
         kafka_analyzer plugin/analyzer/findings/*.c plugin/analyzer/measure/*.c plugin/analyzer/redact/*.c)
@@ -85,9 +85,6 @@ if(NOT KAFKA_FUZZ)
         PREFIX ""
         LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/plugins/${KAFKA_SERIES_DIR}/epan")
     target_compile_definitions(kafka PRIVATE KAFKA_PLUGIN_VERSION="${PROJECT_VERSION}")
-    if(KAFKA_TESTS)
-        set_source_files_properties(plugin/host/work_counts.c PROPERTIES COMPILE_DEFINITIONS KAFKA_TEST_HOOKS)
-    endif()
     target_link_libraries(kafka PRIVATE kafka_history kafka_compiler kafka_module epan wiretap wsutil PkgConfig::GLIB)
 
     # A separate wiretap plugin provides the log segment reader to capinfos, editcap and mergecap, which do not load
@@ -112,8 +109,11 @@ if(NOT KAFKA_FUZZ)
     elseif(NOT KAFKA_WIRESHARK_ROOT)
         install(TARGETS kafka LIBRARY DESTINATION "${KAFKA_SYSTEM_PLUGIN_DIR}/epan" COMPONENT plugins)
         install(TARGETS kafka_segment LIBRARY DESTINATION "${KAFKA_SYSTEM_PLUGIN_DIR}/wiretap" COMPONENT plugins)
-        install(DIRECTORY profile/Kafka DESTINATION "${Wireshark_INSTALL_PREFIX}/share/wireshark/profiles")
-        include(KafkaPackage)
+        # The profile, and therefore the package, use the fields of findings.
+        if(KAFKA_ANALYZER)
+            install(DIRECTORY profile/Kafka DESTINATION "${Wireshark_INSTALL_PREFIX}/share/wireshark/profiles")
+            include(KafkaPackage)
+        endif()
     endif()
 endif()
 

@@ -277,12 +277,9 @@ if [ $mode != package ]; then
         fail "the plugin is already installed for all users. Remove it first: ./install.sh --remove"
 fi
 
-# Configures the build as test.sh does, so that the tests run on this plugin instead of building another.
 build_plugin() {
-    local tests=ON
-    [ $mode != package ] || tests=OFF
-    configure_native build -DKAFKA_ANALYZER=ON -DKAFKA_SANITIZE=OFF -DKAFKA_TESTS=$tests "${options[@]}"
-    build build --target kafka kafka_segment
+    configure_native build -DKAFKA_ANALYZER=ON -DKAFKA_SANITIZE=OFF -DKAFKA_TESTS=OFF "${options[@]}"
+    build build
 }
 logged_or_exit "Building for Wireshark $series, which takes a minute or two" build_plugin
 sed -n '/^CMake Warning at .*KafkaWireshark/,/^Call Stack/s/^  //p' "$log" >&2

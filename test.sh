@@ -92,7 +92,7 @@ prepare_python_suites() {
         [ $dir != build ] || [ "${KAFKA_SKIP_PCAP:-}" = 1 ] || prepare_kafka_pcap
         for python in "$python" "$PWD/build/venv/bin/python"; do
             if "$python" -c 'import pytest; assert pytest.version_tuple >= (7,)' 2>/dev/null; then
-                options+=("-DPython3_EXECUTABLE=$python")
+                options+=("-DKAFKA_TEST_PYTHON=$python")
                 return
             fi
         done

@@ -278,7 +278,6 @@ source_date() {
     echo "${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}"
 }
 
-# build DIR [OPTION]...: builds a configured DIR.
 build() {
-    cmake --build "$@" || fail "the build failed; see the output above."
+    cmake --build "$1" || fail "the build failed; see the output above."
 }

@@ -126,6 +126,8 @@ if(KAFKA_SANITIZE)
     list(APPEND KAFKA_TEST_ENVIRONMENT "KAFKA_TSHARK_ENV=${KAFKA_TSHARK_ENV}" "KAFKA_TIME_FACTOR=6")
 endif()
 
+# Changing the build's own interpreter would regenerate the schema, and thus compile the plugin again.
+set(KAFKA_TEST_PYTHON "${Python3_EXECUTABLE}" CACHE FILEPATH "Python interpreter with pytest")
 file(GLOB_RECURSE KAFKA_PYTHON_TESTS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS test_*.py)
 
 function(kafka_add_pytest name python labels)
@@ -152,7 +154,7 @@ foreach(
     segment/test_files.py)
     string(REGEX REPLACE "/(test_)?" "-" name "smoke/${path}")
     string(REPLACE ".py" "" name "${name}")
-    kafka_add_pytest(${name} "${Python3_EXECUTABLE}" smoke tests/${path} CONFIGURATIONS quick)
+    kafka_add_pytest(${name} "${KAFKA_TEST_PYTHON}" smoke tests/${path} CONFIGURATIONS quick)
 endforeach()
 
 set(KAFKA_PYTHON_DIRS)
@@ -164,7 +166,7 @@ list(REMOVE_DUPLICATES KAFKA_PYTHON_DIRS)
 foreach(directory IN LISTS KAFKA_PYTHON_DIRS)
     string(REPLACE "/" "-" name "${directory}")
     string(REGEX MATCH "^[^/]+" layer "${directory}")
-    set(python "${Python3_EXECUTABLE}")
+    set(python "${KAFKA_TEST_PYTHON}")
     if(layer STREQUAL "kafka_pcap")
         set(python "${CMAKE_BINARY_DIR}/venv/bin/python")
         if(KAFKA_SANITIZE OR "$ENV{KAFKA_SKIP_PCAP}" STREQUAL "1" OR NOT EXISTS "${python}")

@@ -3,8 +3,7 @@
 
 #include "compat.h"
 
-#include <stdio.h>
-#include <stdlib.h>
+#include <wsutil/wslog.h>
 
 #include "history/inference.h"
 #include "net/deferred/journal.h"
@@ -15,33 +14,29 @@
 
 struct kafka_work kafka_work;
 
-#ifdef KAFKA_TEST_HOOKS
-static void write_work(void)
+static void log_count(const char *name, uint64_t count)
 {
-    const char *path = getenv("KAFKA_WORK_COUNTS");
-    FILE *file = path != NULL ? fopen(path, "w") : NULL;
-
-    if (file != NULL) {
-        fprintf(file,
-                "checksums %" PRIu64 "\ndecompressions %" PRIu64 "\nrecord_walks %" PRIu64 "\nrecords %" PRIu64 "\n",
-                kafka_work.checksums, kafka_work.decompressions, kafka_work.record_walks, kafka_work.records);
-        fprintf(file, "assumptions %" PRIu64 "\n", kafka_assumptions_made);
-        fprintf(file, "payloads %" PRIu64 "\n", kafka_work.payloads);
-        fprintf(file, "examined %" PRIu64 "\n", kafka_work.examined);
-        fprintf(file, "payload_units %" PRIu64 "\n", kafka_units_spent);
-        fprintf(file, "parser_checksums %" PRIu64 "\n", kafka_parser_checksums);
-        fprintf(file, "parser_decompressions %" PRIu64 "\n", kafka_parser_decompressions);
-        fprintf(file, "walks %" PRIu64 "\n", kafka_walk_count);
-        fprintf(file, "tracked_connections %" PRIu64 "\n", kafka_tracked_connections);
-        fprintf(file, "stored_segments %" PRIu64 "\n", kafka_stored_segments);
-        fclose(file);
-    }
+    ws_log("Kafka", LOG_LEVEL_NOISY, "work: %s %" PRIu64, name, count);
 }
-#endif
+
+static void log_work(void)
+{
+    log_count("checksums", kafka_work.checksums);
+    log_count("decompressions", kafka_work.decompressions);
+    log_count("record_walks", kafka_work.record_walks);
+    log_count("records", kafka_work.records);
+    log_count("assumptions", kafka_assumptions_made);
+    log_count("payloads", kafka_work.payloads);
+    log_count("examined", kafka_work.examined);
+    log_count("payload_units", kafka_units_spent);
+    log_count("parser_checksums", kafka_parser_checksums);
+    log_count("parser_decompressions", kafka_parser_decompressions);
+    log_count("walks", kafka_walk_count);
+    log_count("tracked_connections", kafka_tracked_connections);
+    log_count("stored_segments", kafka_stored_segments);
+}
 
 void kafka_work_counts_handoff(void)
 {
-#ifdef KAFKA_TEST_HOOKS
-    register_cleanup_routine(write_work);
-#endif
+    register_cleanup_routine(log_work);
 }

@@ -16,7 +16,7 @@ struct kafka_work {
 };
 extern struct kafka_work kafka_work;
 
-/* In test builds, writes the counters to the file named by $KAFKA_WORK_COUNTS whenever a capture is closed. */
+/* Logs the counters whenever a capture is closed. To see them, set WIRESHARK_LOG_NOISY=Kafka. */
 void kafka_work_counts_handoff(void);
 
 #endif

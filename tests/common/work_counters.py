@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Reads the plugin's work counters, such as checksums computed, batches decompressed and records parsed."""
 
-import functools
-import threading
+import re
+from dataclasses import replace
 from pathlib import Path
 
-from tests.common.tshark import Tshark, scratch_dir
+from tests.common.tshark import Tshark, TsharkError
 
 NO_WORK = {
     "checksums": 0,
@@ -20,19 +20,16 @@ NO_WORK = {
     "parser_decompressions": 0,
 }
 
-
-@functools.cache
-def _counts(_thread: int) -> Path:
-    """Returns a per-thread output path. A stable path lets runs share an environment and thus a fork server."""
-    return scratch_dir() / "work"
+LOG_LINE = re.compile(r"^.*\[Kafka NOISY\].* work: (\w+) (\d+)\n", re.MULTILINE)
 
 
-def _read_counters(path: Path, *args: str, **kwargs) -> dict[str, int]:
-    counts = _counts(threading.get_ident())
-    counts.unlink(missing_ok=True)
-    tshark = Tshark(extra_env=(("KAFKA_WORK_COUNTS", str(counts)),))
-    tshark.read(path, args, **kwargs)
-    return {name: int(value) for name, value in (line.split() for line in counts.read_text().splitlines())}
+def _read_counters(path: Path, *args: str, check_stderr: bool = True, **kwargs) -> dict[str, int]:
+    tshark = Tshark(extra_env=(("WIRESHARK_LOG_NOISY", "Kafka"),))
+    result = tshark.read(path, args, check_stderr=False, **kwargs)
+    warnings = replace(result, stderr=LOG_LINE.sub("", result.stderr)).warnings
+    if check_stderr and warnings:
+        raise TsharkError(f"unexpected output on stderr:\n{warnings}")
+    return {name: int(value) for name, value in LOG_LINE.findall(result.stderr)}
 
 
 def count_work(path: Path, *args: str, **kwargs) -> dict[str, int]:

@@ -236,6 +236,8 @@ def parse_arguments() -> argparse.Namespace:
             parser.error(f"no plugin in {directory}")
     samples = {capture.name for capture in captures()}
     args.paths = [Path(name) for name in args.names if name not in samples]
+    if args.paths and args.without_analyzer:
+        parser.error("--without-analyzer takes only sample captures")
     for path in args.paths:
         if not path.exists():
             parser.error(f"no such capture: {path}")
