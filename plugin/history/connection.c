@@ -175,7 +175,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     if (!exchange->expects_response) {
         /* A later request may cross the broker's close. */
         if (connection->tcp == NULL || kafka_tcp_find_close(connection->tcp).frame == 0 ||
-            connection->tcp->client->read_frame == now->frame) {
+            connection->tcp->client->overtaken_frame == now->frame) {
             connection->last_acks_zero = exchange;
         }
         exchange->in_flight_after_request = connection->request_count - connection->last_answered;

@@ -264,7 +264,10 @@ struct kafka_topic_forms kafka_topic_forms(const struct kafka_topic *topic)
     }
     const struct kafka_topic *name = kafka_topic_named(topic);
     const struct kafka_topic_forms forms = forms_of_name(name);
-    return topic == name ? forms : (struct kafka_topic_forms){has_form(&forms, topic) ? 2 : 1, {topic, name}};
+    if (topic == name) {
+        return forms;
+    }
+    return (struct kafka_topic_forms){has_form(&forms, topic) ? 2 : 1, {topic, name}};
 }
 
 const struct kafka_topic *kafka_topic_predecessor(const struct kafka_topic *topic)

@@ -64,9 +64,9 @@ struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *cl
     keep_alert(&info, client, true);
     keep_alert(&info, broker, false);
     const struct kafka_tcp_flow *other = info.by_client ? broker : client;
-    if (info.frame != 0 && other->read_frame > info.frame) {
+    if (info.frame != 0 && other->overtaken_frame > info.frame) {
         /* Prefer the other side's close if it had been acknowledged: it came first, although it was captured later. */
-        struct kafka_close_info earlier = {.frame = other->read_frame + 1};
+        struct kafka_close_info earlier = {.frame = other->overtaken_frame + 1}; /* only an upper bound */
         keep_earliest(&earlier, &other->fin, "closed", other == client);
         keep_alert(&earlier, other, other == client);
         if (earlier.description != NULL) {
@@ -75,7 +75,7 @@ struct kafka_close_info kafka_tcp_find_close_for(const struct kafka_tcp_flow *cl
     }
     if (info.frame != 0) {
         const struct kafka_tcp_flow *receiver = info.by_client ? broker : client;
-        info.effective_frame = MAX(info.frame, receiver->read_frame + 1);
+        info.effective_frame = MAX(info.frame, receiver->overtaken_frame + 1);
         info.may_be_middlebox = info.frame == broker->rst.frame && was_idle(tcp, &info.time);
     }
     info.is_one_way = broker->last.frame == 0 && broker->rst.frame == 0;

@@ -385,21 +385,23 @@ static bool classify_close(struct kafka_tls_failure *failure)
 /* Returns whether the flow's segment in `frame` closes the connection, or may supply what was sent before the close. */
 static bool may_complete_close(const struct kafka_tcp_flow *flow, uint32_t frame)
 {
-    return flow->fin.frame == frame || flow->rst.frame == frame || flow->read_frame == frame ||
+    return flow->fin.frame == frame || flow->rst.frame == frame || flow->overtaken_frame == frame ||
            flow->delivery.last_retransmission.frame == frame;
 }
 
-static void find_failure(const struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
+/* Stores a failure if either side sent an error alert, or if this segment completes a close during the handshake. */
+static void track_failure(const struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
 {
     struct kafka_tcp *tcp = flow->tcp;
     const struct kafka_tcp_flow *client = tcp->client;
-    const struct kafka_tcp_flow *sender = is_error(flow->tls.alert_code) ? flow : kafka_tcp_peer(flow);
-    struct kafka_tls_failure failure = {.at = *now, .client = client, .by_client = sender == client, .alert_code = -1};
+    const struct kafka_tcp_flow *alert_sender = is_error(flow->tls.alert_code) ? flow : kafka_tcp_peer(flow);
+    struct kafka_tls_failure failure = {
+        .at = *now, .client = client, .by_client = alert_sender == client, .alert_code = -1};
 
-    if (sender->tls.alert.frame != 0 && is_error(sender->tls.alert_code)) {
+    if (alert_sender->tls.alert.frame != 0 && is_error(alert_sender->tls.alert_code)) {
         bool is_plaintext = tcp->messages > 0 && !client->tls.has_hello;
         failure.kind = is_plaintext ? KAFKA_TLS_FAILED_PLAINTEXT : KAFKA_TLS_FAILED_ALERT;
-        failure.alert_code = sender->tls.alert_code;
+        failure.alert_code = alert_sender->tls.alert_code;
     } else if (!may_complete_close(flow, now->frame) || !classify_close(&failure)) {
         return;
     }
@@ -441,7 +443,7 @@ void kafka_tls_end_segment(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         tls->undecrypted_frame = now->frame;
     }
     if (tcp->client != NULL && !tcp->is_tls_established && tcp->tls_failure == NULL) {
-        find_failure(flow, now);
+        track_failure(flow, now);
     }
 }
 

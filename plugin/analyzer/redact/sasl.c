@@ -58,7 +58,9 @@ static void redact_scram(struct kafka_serials *serials, struct kafka_copy *copy,
         if (is_public_attribute(copy->data, &attribute, is_first)) {
             kafka_keep_text(copy, &attribute.text);
         } else {
-            kafka_keep(copy, name->length == 1 ? name->offset : end_of(name), attribute.value.offset);
+            /* Keep the '=', and the name only if it is one letter, as in RFC 5802. A longer one could be anything. */
+            size_t start = name->length == 1 ? name->offset : end_of(name);
+            kafka_keep(copy, start, attribute.value.offset);
         }
         if (kafka_span_equals(copy->data, name, "r")) {
             kafka_write_serial(serials, copy, &attribute.value); /* the client must echo the nonce */

@@ -26,7 +26,7 @@ struct kafka_group_tracker {
     uint64_t peak_assigned;  /* its maximum since the group was stable */
 };
 
-/* A member's part in that. */
+/* How far a member is into a rebalance. */
 struct kafka_member_tracker {
     uint32_t request_frame; /* of its last membership request */
     bool needs_sync;        /* it has sent JoinGroup, but not yet SyncGroup */

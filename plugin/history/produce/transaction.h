@@ -63,11 +63,11 @@ static inline bool kafka_transaction_commits(const struct kafka_transaction *tra
 
 /* The state of a transactional ID. */
 struct kafka_transaction_history {
-    const char *id;                 /* display form */
-    const char *cluster;            /* ID, or NULL if unknown */
-    int32_t timeout_ms;             /* from the latest InitProducerId request, or 0 */
-    struct kafka_transaction *last; /* most recently started transaction */
-    struct kafka_transaction *ended;
+    const char *id;                     /* display form */
+    const char *cluster;                /* ID, or NULL if unknown */
+    int32_t timeout_ms;                 /* from the latest InitProducerId request, or 0 */
+    struct kafka_transaction *last;     /* most recently started transaction */
+    struct kafka_transaction *ended;    /* most recently ended transaction */
     struct kafka_transaction *aborted;  /* last transaction that the coordinator aborted on its own */
     struct kafka_transaction *to_abort; /* transaction to abort if the pending InitProducerId succeeds */
 };

@@ -130,6 +130,7 @@ static struct kafka_transaction *match_marker(const struct kafka_transaction_log
         }
     } else if (transaction->state == KAFKA_TRANSACTION_ONGOING && transaction == history->last &&
                batch->producer_epoch >= transaction->epoch) {
+        /* No EndTxn exchange has ended the transaction, so the marker does. */
         kafka_transaction_end(transaction,
                               is_committed ? KAFKA_TRANSACTION_COMPLETE_COMMIT : KAFKA_TRANSACTION_COMPLETE_ABORT,
                               &info->at);

@@ -3,7 +3,7 @@
  * A violation is invalid traffic that is its sender's fault rather than the capture's (kafka_connection.is_intact).
  *
  * The latest violation of a connection stays unresolved until an exchange succeeds after it. Until then, it explains
- * why requests are unanswered and why the connection ends: close.h and findings/network/links.h offer no other reason.
+ * why requests are unanswered and why the connection ends: close.h and the findings offer no other reason.
  */
 #ifndef KAFKA_HISTORY_VIOLATIONS_VIOLATION_H
 #define KAFKA_HISTORY_VIOLATIONS_VIOLATION_H

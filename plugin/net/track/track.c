@@ -296,7 +296,7 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
     }
     bool is_fin = flow->fin.frame == segment->at.frame;
     if ((is_fin || flow->last_payload.frame == segment->at.frame) && flow->segment_end + is_fin <= flow->read_end) {
-        flow->read_frame = segment->at.frame;
+        flow->overtaken_frame = segment->at.frame;
     }
     flow->last = segment->at;
     return flow;

@@ -66,7 +66,7 @@ static bool may_have_missed(const struct kafka_attempt *attempt, bool has_waited
                                               connection->response_frame > close.effective_frame ||
                                               client->delivery.last_retransmission.frame > exchange->request_frame);
     return was_abandoned || kafka_tcp_peer(client)->delivery.last_retransmission.frame >= exchange->response_frame ||
-           MAX(client->last.frame, kafka_tcp_peer(client)->read_frame) < exchange->response_frame;
+           MAX(client->last.frame, kafka_tcp_peer(client)->overtaken_frame) < exchange->response_frame;
 }
 
 static bool is_retry(const struct kafka_decoded *message, const struct recent *old, const struct recent *now)

@@ -108,7 +108,10 @@ struct kafka_tcp_delays kafka_flow_delays(const struct kafka_tcp_flow *flow, enu
 /* Returns for how many nanoseconds the flow's data has demonstrably not arrived, at its end; 0 if only briefly. */
 int64_t kafka_flow_stuck_time(const struct kafka_tcp_flow *flow);
 
-/* Returns whether a flow is stuck at a segment that is larger than any it has delivered, and may exceed an MTU. */
+/*
+ * Returns whether a stuck flow may have hit an MTU limit. A pending ICMP error decides. Otherwise the missing segment
+ * must be large, and either the receiver is still sending or only smaller segments were delivered.
+ */
 bool kafka_flow_is_stuck_at_size(const struct kafka_tcp_flow *flow);
 
 /* Adds a sentence if, since the finding began, the server's address has sent data only under other TLS names. */
