@@ -101,6 +101,10 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
     target_link_libraries(preload PRIVATE kafka_compiler)
 endif()
 
+# Only a build of the dissector alone links this file. The target lets clang-tidy check it in the full build.
+add_library(disabled_analyzer OBJECT ../plugin/analyzer/disabled.c)
+target_link_libraries(disabled_analyzer PRIVATE kafka_history kafka_compiler)
+
 # Environment of the Python tests, documented in common/tshark.py.
 set(KAFKA_TEST_ENVIRONMENT
     "TSHARK=${KAFKA_TSHARK}"
