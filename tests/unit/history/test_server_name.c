@@ -166,5 +166,6 @@ int main(void)
         CAPTURE_TEST(test_incomplete_hellos_are_bounded),
     };
 
+    wmem_init(); /* Seeds the hash tables. Otherwise, all connections land in one bucket. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
