@@ -132,6 +132,7 @@ void kafka_backlogs_flush(const struct kafka_history *history, bool is_interim)
         while (backlog->count > 0 && !(is_interim && should_wait(backlog, &history->tcp->last_time))) {
             process_oldest(backlog);
         }
+        /* Restart an empty ring at slot 0, to reuse its slots instead of growing it. */
         if (backlog->count == 0) {
             backlog->first = 0;
         }

@@ -136,6 +136,10 @@ static void dispatch_record(void *context, const struct kafka_data_record *recor
     }
 }
 
+/*
+ * Passes the current batch or legacy record to the detectors, and to the meter that collects measurements. Its records
+ * are read for the detectors only if one asks. A dense entry is a batch with a record at each of its offsets.
+ */
 static void dispatch_entry(struct dispatch *dispatch)
 {
     struct kafka_entries *entries = &dispatch->entries;

@@ -251,7 +251,10 @@ static int64_t find_slack(const struct kafka_finding *cause, const struct kafka_
     return recovers_slowly ? RECOVERY : SLACK;
 }
 
-/* Returns whether `cause` explains `effect` under a rule with the flags `required`. */
+/*
+ * Returns whether `cause` explains `effect`, so that the report lists the effect under it. `required` has the rule's
+ * flags for what the two must share, such as TOPIC.
+ */
 static bool explains(const struct kafka_finding *cause, const struct kafka_finding *effect, unsigned required)
 {
     int64_t lead = kafka_time_between(&effect->evidence.first.time, &cause->evidence.first.time);
@@ -341,7 +344,10 @@ static bool is_unidentified(const struct kafka_finding *finding)
     return finding->kind == KAFKA_FINDING_BROKER_DOWN && finding->broker < 0;
 }
 
-/* Orders findings by the real names of their subjects, which their texts may hide. */
+/*
+ * Orders findings by group, client ID and topic. It compares the real names, because a report without contents shows
+ * all unconfirmed names as KAFKA_HIDDEN_NAME.
+ */
 static int compare_names(const struct kafka_finding *a, const struct kafka_finding *b)
 {
     int order = kafka_names_compare(a->group, b->group);
@@ -355,6 +361,7 @@ static int compare_names(const struct kafka_finding *a, const struct kafka_findi
     return order;
 }
 
+/* Orders pointers to findings by kind, first frame, names and title. A cause normally sorts before its effects. */
 static int compare_findings(const void *one, const void *other)
 {
     const struct kafka_finding *a = *(const struct kafka_finding *const *)one;
@@ -386,7 +393,11 @@ static void add(wmem_allocator_t *scope, wmem_array_t **list, const struct kafka
     kafka_list_add(list, scope, (const void *)&finding, sizeof(struct kafka_finding *));
 }
 
-/* Returns zero for the same fault. Effects show only their titles, so their advice may differ. */
+/*
+ * Orders findings so that those with the same fault compare equal and can be merged. `are_effects` is true for findings
+ * listed under a cause. Those show only their titles, so only their kind and error must match. Others also show their
+ * advice and cause, which must match too.
+ */
 static int compare_faults(const struct kafka_finding *a, const struct kafka_finding *b, bool are_effects)
 {
     int order = are_effects ? (int)a->kind - (int)b->kind : (int)a->advice - (int)b->advice;
@@ -506,7 +517,10 @@ static void add_effect(wmem_allocator_t *scope, struct kafka_finding *cause, con
     }
 }
 
-/* Moves the effects to their causes, and returns the remaining findings. */
+/*
+ * Lists each finding that another explains under the root of its chain of causes, and returns the roots. After the
+ * sort, each kind is a contiguous range of `nodes`, and `by_kind` has its first MAX_CAUSES as candidate causes.
+ */
 static wmem_array_t *assign_effects(const struct kafka_finding_report *report)
 {
     uint32_t count = wmem_array_get_count(report->findings);
@@ -543,6 +557,7 @@ wmem_array_t *kafka_findings_fold(const struct kafka_finding_report *report)
 {
     wmem_array_t *roots = assign_effects(report);
 
+    /* Merge similar findings first among the roots (false), and then among the effects of each root (true). */
     if (!report->keeps_similar) {
         roots = merge_similar(report->scope, roots, false);
     }

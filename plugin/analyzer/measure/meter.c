@@ -144,7 +144,7 @@ static void count_for_topic(struct kafka_meter *meter, const struct kafka_decode
 }
 
 /*
- * Counts a message for its own topics and for those of its session. The session counts only for its first sender.
+ * Counts a message for its own topics and for those of its fetch session. The session counts only for its first sender.
  * Otherwise, each small request with a new client ID would add a row for every topic.
  */
 static void count_for_topics(struct kafka_meter *meter, const struct kafka_decoded *message)
@@ -243,6 +243,7 @@ static void count_partitions(const struct kafka_meter *meter, const struct kafka
     }
 }
 
+/* Stores a group's committed offset with the current high watermark (-1 if unknown), which gives the lag. */
 static void set_commit(const struct kafka_meter *meter, const struct kafka_group_offset *offset, uint32_t frame)
 {
     const struct kafka_metered_log *log = kafka_meter_find_log(meter, offset->partition);

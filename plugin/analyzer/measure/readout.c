@@ -134,7 +134,7 @@ static void merge_activity(struct kafka_activity *sum, wmem_allocator_t *scope, 
     sum->lacks_records |= part->lacks_records;
 }
 
-/* Adds the requests for a topic, except lookups. */
+/* Adds a client's requests for a topic to its producer or consumer row. Skips Metadata requests and replication. */
 static void add_requests(const struct builder *builder, const struct kafka_metered_topic *part)
 {
     struct kafka_row_key key = kafka_meter_resolve(builder->meter, part->key);
@@ -159,6 +159,7 @@ static void add_requests(const struct builder *builder, const struct kafka_meter
     client->has_unnamed_fetch |= part->activity.requests.count > 0 && (key.topic == NULL || key.topic->ref.is_id);
 }
 
+/* Adds a partition's record counts to the producer or consumer row of its client and topic, if there is one. */
 static void add_partition(const struct builder *builder, const struct kafka_partition_row *part)
 {
     if (part->is_commit || part->is_replication) {
@@ -352,6 +353,10 @@ static void choose_group(const struct builder *builder, struct topic_sum *sum)
     client->has_stray_commit |= row->activity.commits.count > 0 && row->activity.requests.count == 0;
 }
 
+/*
+ * Makes the consumer that fetched or committed a partition its owner, unless another one had it later. Each partition
+ * has one owner per group, so that its lag counts once.
+ */
 static void own_partition(const struct builder *builder, const struct kafka_partition_row *part)
 {
     bool is_share = part->origin == KAFKA_SET_SHARE_FETCH;
@@ -415,6 +420,10 @@ static void add_lags(const struct builder *builder, const struct owner *owner)
     row->lag_unknown += lags.end < 0;
 }
 
+/*
+ * Returns the latest partition count under a topic's name or ID. Returns -1 if it is unknown, or if several clusters
+ * have the topic.
+ */
 static int64_t find_partition_count(const struct kafka_meter *meter, const struct kafka_topic *topic)
 {
     const struct kafka_topic_forms forms = kafka_topic_forms(topic);
@@ -431,6 +440,10 @@ static int64_t find_partition_count(const struct kafka_meter *meter, const struc
     return is_mixed ? -1 : latest.count;
 }
 
+/*
+ * Sets a producer's failed, unanswered and retried records, or -1 if they are unknown. Outcomes need responses, which
+ * acks=0 lacks. Retries need the sequence numbers of an idempotent producer.
+ */
 static void complete_producer(const struct builder *builder, struct kafka_topic_row *row)
 {
     const struct kafka_activity *activity = &row->activity;
@@ -532,6 +545,10 @@ static void complete_membership(const struct builder *builder, struct kafka_topi
     row->assigned = membership->lacks_assignment || may_own_elsewhere ? -1 : MAX(row->assigned, 0);
 }
 
+/*
+ * Finishes a consumer's row, and sets the values that the capture does not show to -1. A lag is unknown if no partition
+ * contributed to it, which `known_lags` counts.
+ */
 static void complete_consumer(const struct builder *builder, struct topic_sum *sum, const struct client_sum *client)
 {
     struct kafka_topic_row *row = &sum->row;

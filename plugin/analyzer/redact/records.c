@@ -192,7 +192,10 @@ static void redact_decompressed(struct job job, const struct kafka_record_set_en
     }
 }
 
-/* Replaces the captured part of compressed data. Returns false, leaving filler, if that fails. */
+/*
+ * Decompresses the captured data, redacts it, and recompresses it to the same size. Each further level keeps less, so
+ * that the result may fit. Returns false, leaving filler, if the data is unreadable or no level fits.
+ */
 static bool redact_compressed(struct job job, const struct kafka_record_set_entry *entry, size_t offset, size_t size)
 {
     struct kafka_redactor *redactor = job.redactor;
@@ -275,6 +278,10 @@ static bool redact_batch(const struct job *job, const struct kafka_record_set_en
     return is_confirmed;
 }
 
+/*
+ * Keeps a legacy record's metadata and lengths, redacts its key and value or its compressed inner records, and rewrites
+ * its CRC. Returns whether the record is complete, which confirms its length.
+ */
 static bool redact_legacy_record(const struct job *job, const struct kafka_record_set_entry *entry)
 {
     const struct kafka_legacy_record *record = &entry->legacy_record;

@@ -48,6 +48,10 @@ static bool is_public_attribute(const uint8_t *data, const struct kafka_scram_at
            kafka_span_equals(data, &attribute->text, "tokenauth=true");
 }
 
+/*
+ * Keeps the structure and public attributes of a SCRAM message. The nonce becomes a serial, a placeholder that is the
+ * same for equal values. Other values are not kept.
+ */
 static void redact_scram(struct kafka_serials *serials, struct kafka_copy *copy, struct kafka_cursor token)
 {
     bool is_first = keep_gs2_header(copy, &token);

@@ -179,7 +179,10 @@ static const char *address_field(const struct kafka_endpoint *ends, size_t side)
     return side == 0 ? "src" : "dst";
 }
 
-/* Returns a display filter that removes the short legs. Adjacent ones with the same route share a term. */
+/*
+ * Returns a display filter that removes the connections that ended before their copies (the same traffic, captured
+ * again across address translation). Adjacent ones with the same route share a term.
+ */
 static const char *leg_filter(wmem_allocator_t *scope, const struct kafka_coverage *coverage)
 {
     wmem_strbuf_t *filter = wmem_strbuf_new(scope, "");

@@ -75,6 +75,10 @@ static void add_mismatch(const struct clusters *clusters, const struct claim *pr
     kafka_evidence_add(&mismatch->evidence, &claim->at);
 }
 
+/*
+ * Records that a Metadata response assigns a listener to `cluster_id`. Adds a mismatch if the same client host recently
+ * saw that listener in another cluster. listener->id is -1 for the address that sent the response.
+ */
 static void add_claim(const struct clusters *clusters, const struct kafka_decoded *message, const char *cluster_id,
                       const struct kafka_advertised *listener)
 {

@@ -47,6 +47,7 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
+/* Returns the state of a broker, and creates it if needed. `cluster` is NULL if it is not known yet. */
 static struct broker *get_broker(const struct state *state, const char *cluster, int32_t id)
 {
     /* Give the entry without a cluster to the first cluster that uses the ID: a follower may precede any Metadata. */
@@ -198,6 +199,10 @@ static bool is_preferred(const struct kafka_finding *one, const struct kafka_fin
     return one->evidence.first.frame < other->evidence.first.frame;
 }
 
+/*
+ * Adds a broker's disappearance from Metadata to its outage finding, which is created if needed. Does nothing unless a
+ * stall or an outage began shortly before, because a controlled shutdown stalls nothing.
+ */
 static void report_departure(struct kafka_finding_report *report, const struct departure *departure)
 {
     struct kafka_finding *outage = NULL;

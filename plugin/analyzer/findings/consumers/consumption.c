@@ -85,6 +85,10 @@ bool kafka_consumption_shows_commits(const struct kafka_consumption *consumption
            kafka_time_between(&consumption->pending.time, &group->coordinated.time) <= MAX_HEARTBEAT_INTERVAL;
 }
 
+/*
+ * Samples the end offset of a partition's log from a write or a Fetch response, and returns the log's state. The
+ * samples form a ring, from which a report learns since when a consumer has had records to read.
+ */
 static struct kafka_log_growth *track_log(const struct kafka_consumptions *state, const struct input *input)
 {
     struct kafka_log_growth *log =
@@ -157,6 +161,10 @@ static void track_trend(const struct kafka_consumptions *state, const struct kaf
     }
 }
 
+/*
+ * Counts a fetch that goes back to offsets already received or committed, to detect loops and reread records. A
+ * position or committed offset of -1 is unknown.
+ */
 static void track_rewind(struct kafka_consumption *consumption, const struct input *input)
 {
     bool is_new_connection = consumption->connection != NULL && consumption->connection != input->message.connection;
@@ -168,6 +176,7 @@ static void track_rewind(struct kafka_consumption *consumption, const struct inp
         consumption->has_moved_on = false;
         repeat(&consumption->rewinds, input->offset, &input->message.at);
     }
+    /* Count a restart at the last record received, as when an application commits that offset and not the next. */
     if (is_new_connection && input->offset == consumption->position - 1 &&
         input->offset == consumption->committed.offset && consumption->committer != NULL &&
         consumption->committed_since.frame > consumption->delivery_frame) {
@@ -179,6 +188,10 @@ static void track_rewind(struct kafka_consumption *consumption, const struct inp
     }
 }
 
+/*
+ * Updates a consumer's progress in a partition from a Fetch response with batches, and starts the wait for a commit.
+ * Also records where a new codec first appears, because a consumer that lacks it stalls there.
+ */
 static void track_delivery(struct kafka_consumption *consumption, const struct input *input)
 {
     consumption->has_moved_on |= consumption->committed.offset < 0 && input->offset >= consumption->highest;
@@ -210,6 +223,10 @@ static bool is_concurrent(const struct kafka_consumption *consumption, const str
            kafka_peers_equal(&consumption->connection->broker, &response->connection->broker);
 }
 
+/*
+ * Updates a consumer's position, lag and signs of a stall in one partition from a Fetch response. input->offset is the
+ * first offset fetched, or -1 if that is unknown.
+ */
 static void track_response(const struct kafka_consumptions *state, struct kafka_consumption *consumption,
                            const struct input *input)
 {
@@ -236,6 +253,7 @@ static void track_response(const struct kafka_consumptions *state, struct kafka_
         } else if (input->offset >= input->end) {
             consumption->empty.count = 0;
         } else if (!input->is_crowded_out) {
+            /* Count a response without a batch, although there are records and no other partition took the space. */
             repeat(&consumption->empty, input->offset, &response->at);
         }
         consumption->position = input->position;
@@ -318,6 +336,10 @@ static void track_advance(struct kafka_consumer *consumer, struct kafka_consumpt
     consumption->has_moved_on |= input->offset > consumption->rewinds.offset;
 }
 
+/*
+ * Updates a partition's committed offset from an OffsetCommit (COMMIT), a TxnOffsetCommit (STAGED_COMMIT) or an
+ * OffsetFetch (LOOKUP), and tracks whether it rose or fell. A negative offset is unknown.
+ */
 static void track_commit(struct kafka_consumer *consumer, struct kafka_consumption *consumption,
                          const struct input *input)
 {
@@ -470,6 +492,10 @@ void kafka_consumptions_on_message(void *state, const struct kafka_decoded *mess
     }
 }
 
+/*
+ * Adds a batch or legacy record to the summary of a Fetch response in `input`. `position` moves past every entry, but
+ * `data_end` skips markers and aborted batches, which the application never receives.
+ */
 static void add_entry(struct input *input, const struct kafka_record_set *set,
                       const struct kafka_record_set_entry *entry)
 {

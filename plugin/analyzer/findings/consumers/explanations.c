@@ -17,6 +17,10 @@ static struct kafka_key key_of(const struct kafka_group *group, const struct kaf
     return (struct kafka_key){.topic = topic, .client = group == NULL ? client : NULL, .group = group};
 }
 
+/*
+ * Adds likely causes to a finding about lag or a stall: one partition has a skewed share of the records, or most
+ * commits are for a single record. The `top_` members describe the busiest partition.
+ */
 static void explain_records(const struct kafka_finding_report *report, struct kafka_finding *finding,
                             const struct kafka_subscription_row *consumer)
 {
@@ -38,6 +42,10 @@ static void explain_records(const struct kafka_finding_report *report, struct ka
     }
 }
 
+/*
+ * Adds a likely cause to a finding about lag or a stall: one member (`fullest`) has all the partitions, or some members
+ * do not commit.
+ */
 static void explain_members(const struct kafka_finding_report *report, struct kafka_finding *finding,
                             const struct kafka_group_row *group)
 {

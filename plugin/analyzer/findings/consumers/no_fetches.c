@@ -43,6 +43,10 @@ static void on_event(void *state, const struct kafka_event *event)
     }
 }
 
+/*
+ * Tracks since when a member's session has been renewed, and whether its client commits in transactions or knows
+ * several brokers. A report uses this to find members that send heartbeats but never fetch.
+ */
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     const struct kafka_member *member = message->sender->member;

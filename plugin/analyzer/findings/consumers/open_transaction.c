@@ -73,6 +73,10 @@ static int64_t min_duration(const struct stall *stall)
     return stall->block->end_frame != 0 && has_few ? 2 * MIN_DURATION : MIN_DURATION;
 }
 
+/*
+ * Merges a block, which is one connection's wait at a last stable offset, with the others at that offset. Keeps the
+ * partition's longest such stall, if it lasted long enough to report.
+ */
 static void add_block(struct partition *partition, const struct kafka_block *block)
 {
     struct stall *stall = &partition->current;
@@ -186,6 +190,10 @@ static const char *describe_outcome(const struct partition *partition)
     return partition->longest.block->end_frame != 0 ? "then ended" : "was not seen to end";
 }
 
+/*
+ * Reports the longest time for which an open transaction blocked a partition's read_committed consumers. It is only a
+ * note, unless the producer stopped or exceeded its timeout. `writes` has each transaction's Produce activity.
+ */
 static void add_finding(struct kafka_finding_report *report, const struct kafka_lru *writes,
                         const struct partition *partition)
 {

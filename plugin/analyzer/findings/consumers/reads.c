@@ -216,6 +216,10 @@ static void report_new_partitions(const struct kafka_consumptions *state, struct
     finding->advice = KAFKA_ADVICE_UNASSIGNED_PARTITIONS_NEW;
 }
 
+/*
+ * Sums each consumer's partitions by topic, and reports unread new partitions and reread records. Offsets do not count
+ * as reread if several consumers with one client ID read the partition (`is_shared`).
+ */
 static void report_topics(const struct kafka_consumptions *state, struct kafka_finding_report *report)
 {
     struct kafka_lru *topics = kafka_lru_new_totals(report->scope, sizeof(struct topic));
@@ -256,7 +260,10 @@ static bool commits_often(const struct kafka_consumer *consumer)
     return consumer->longest_gap > 0 && consumer->longest_gap < MIN_TRAIL / 2;
 }
 
-/* Reports commits that trail the log by MIN_TRAIL. On a quiet topic, that lag may be too small for a trend. */
+/*
+ * Reports commits that trail the log by MIN_TRAIL. On a quiet topic, that lag may be too small for a trend. `reported`
+ * is the set of consumers that already have a finding about lag.
+ */
 static void report_trailing(const struct kafka_consumptions *state, struct kafka_finding_report *report,
                             struct kafka_lru *reported)
 {

@@ -43,6 +43,10 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct partition), KAFKA_LRU_LIMIT);
 }
 
+/*
+ * Tracks one partition of a ShareFetch or ShareAcknowledge response: failed acknowledgments, redelivered records, and
+ * since when the consumer has held records without acknowledging them (`held`, with frame 0 if it holds none).
+ */
 static void track_response(struct partition *partition, const struct kafka_decoded *message,
                            const struct kafka_item *item)
 {
@@ -106,7 +110,10 @@ static int64_t held_for(const struct kafka_finding_report *report, const struct 
     return partition->held.frame != 0 ? kafka_time_between(&partition->held.time, &report->history->tcp->last_time) : 0;
 }
 
-/* Scores a partition. Failed acknowledgments weigh most, then held records, deliveries and any other evidence. */
+/*
+ * Scores a partition, to choose the one that a finding describes. Failed acknowledgments weigh most, then held records,
+ * deliveries and any other evidence. INT16_MAX is the maximum delivery count.
+ */
 static int rank(const struct kafka_finding_report *report, const struct partition *partition)
 {
     int score = 2 * partition->deliveries;
@@ -143,6 +150,10 @@ static const char *describe_failures(const struct kafka_finding_report *report, 
     return wmem_strbuf_get_str(text);
 }
 
+/*
+ * Reports a share group whose acknowledgments fail, or whose records are often redelivered, released or rejected. A
+ * group that holds records beyond the lock duration, without other harm, is reported as stalled instead.
+ */
 static void report_group(struct kafka_finding_report *report, const struct group *group)
 {
     const struct partition *worst = group->worst;
@@ -190,6 +201,7 @@ static void report_group(struct kafka_finding_report *report, const struct group
     }
 }
 
+/* Sums each share group's partitions and selects the worst, so that a group gets at most one finding. */
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     struct kafka_lru *groups = kafka_lru_new_totals(report->scope, sizeof(struct group));

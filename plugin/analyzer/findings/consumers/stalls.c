@@ -131,6 +131,10 @@ static struct kafka_frame_time find_unread(const struct context *context)
     return kafka_log_find_growth(is_blocked ? NULL : log, consumption->position, consumption->seen.frame);
 }
 
+/*
+ * Returns whether the consumer is gone: its group has no members, or none was answered for MIN_STALL. Without a known
+ * group, its connection must have closed, and it must not have fetched for that long.
+ */
 static bool has_stopped(const struct context *context)
 {
     const struct kafka_member *newest = context->group != NULL ? kafka_group_newest_member(context->group) : NULL;
@@ -221,7 +225,10 @@ static bool is_at_watermark(const struct kafka_consumption *consumption)
            kafka_partition_watermark(consumption->partition, UINT32_MAX).offset == consumption->end;
 }
 
-/* Returns the period in which the consumer kept fetching at a high watermark that was below acknowledged writes. */
+/*
+ * Returns the period in which the consumer kept fetching at a high watermark that was below acknowledged writes. Those
+ * records are hidden from consumers. The duration is 0 if there is no such period.
+ */
 static struct period find_hidden(const struct context *context)
 {
     const struct kafka_consumption *consumption = context->consumption;
@@ -431,6 +438,10 @@ static const char *describe_stall(const struct kafka_finding_report *report, con
     return wmem_strdup_printf(report->scope, "%s offset %" PRId64 " of", verb, stall->offset);
 }
 
+/*
+ * Reports a consumer's worst stall, which starts as a note and gets its final severity from the symptom. Every symptom
+ * but PAUSED, a past wait for a commit, lasts to the end of the capture.
+ */
 static void add_finding(struct kafka_finding_report *report, const struct stall *stall)
 {
     const struct kafka_consumption *consumption = stall->consumption;
@@ -459,6 +470,7 @@ static void add_finding(struct kafka_finding_report *report, const struct stall 
         finding->evidence.last.time = report->history->tcp->last_time;
     }
     explain(report, finding, stall);
+    /* Suspect an unsupported codec if the stall is at its first batch. MIN() selects the more severe level. */
     if (stall->symptom != PAUSED && offset >= 0 && offset == consumption->new_codec_offset) {
         finding->severity =
             MIN(finding->severity, stall->symptom == STOPPED ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE);

@@ -90,6 +90,7 @@ const struct kafka_lag_sample *kafka_trend_find_rise(const struct kafka_trend *t
             peak = &trend->troughs[i];
         }
     }
+    /* Try each start from the oldest on, while there is a sample for each quarter of the rise to the peak. */
     for (const struct kafka_lag_sample *start = trend->troughs; peak - start >= QUARTERS - 1; start++) {
         int64_t growth = peak->growth - start->growth;
         bool is_large = growth >= KAFKA_MIN_LAG_GROWTH && growth >= (peak->consumed - start->consumed) / TENTHS;

@@ -83,6 +83,10 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     *open = (struct records){.end = open->end};
 }
 
+/*
+ * Reports each client and topic with records received from aborted transactions. That is an error with read_committed,
+ * and only a note with read_uncommitted, where it is expected.
+ */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

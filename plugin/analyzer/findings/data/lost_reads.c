@@ -47,8 +47,10 @@ static void record_truncation(struct consumer *consumer, const struct input *inp
     kafka_evidence_add(&consumer->evidence, &input->message.at);
 }
 
+/* Records a fetched batch, and a loss if it reuses offsets that the consumer read under an earlier leader epoch. */
 static void track_batch(struct consumer *consumer, const struct input *batch)
 {
+    /* Assume several clusters, not a loss, if the old epoch continues and no leader confirmed the truncation. */
     if (consumer->lost > 0 && batch->epoch <= consumer->lost_epoch && batch->first >= consumer->lost_end &&
         !consumer->is_confirmed) {
         consumer->is_ambiguous = true;
@@ -65,6 +67,10 @@ static void track_batch(struct consumer *consumer, const struct input *batch)
     consumer->validation = NULL;
 }
 
+/*
+ * Processes a fetched batch or an OffsetForLeaderEpoch message from the backlog. If the leader answers that the
+ * consumer's epoch ends before the offsets that it has read, those records are lost (KIP-320).
+ */
 static void process(void *context, const void *data)
 {
     const struct state *state = context;

@@ -202,6 +202,10 @@ static void append(wmem_allocator_t *scope, struct log *log, struct run run)
     log->end = MAX(log->end, run.end);
 }
 
+/*
+ * Appends a range of acknowledged offsets to the partition's log, and checks for a loss if they were assigned before.
+ * First clears the log if the topic was recreated: its ID changed or, without IDs, the write is at offset 0.
+ */
 static void track_write(struct state *state, const struct input *write)
 {
     const struct kafka_occurrence *response = &write->response;
@@ -231,7 +235,10 @@ static void track_write(struct state *state, const struct input *write)
     append(state->history->scope, log, run);
 }
 
-/* Returns whether the Fetch request came from the broker at the other end of `leader`. */
+/*
+ * Returns whether the Fetch request came from the broker at the other end of `leader`, a connection on which it
+ * acknowledged writes. If so, that former leader is now a follower.
+ */
 static bool is_follower(const struct state *state, const struct kafka_occurrence *response,
                         const struct kafka_connection *leader)
 {
@@ -309,6 +316,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
     }
 }
 
+/* Reports each range of offsets that a leader acknowledged, and that was later assigned again or truncated. */
 static void report_losses(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

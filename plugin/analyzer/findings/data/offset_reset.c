@@ -182,6 +182,10 @@ static const char *describe_jump(const struct kafka_finding_report *report, cons
     }
 }
 
+/*
+ * Adds and returns the finding for a client whose position in a partition jumped, so that it skipped or reread offsets.
+ * The title sums all jumps in `reset`, and the details describe the first.
+ */
 static struct kafka_finding *report_reset(struct kafka_finding_report *report, const struct reset *reset)
 {
     const struct kafka_jump *jump = &reset->first;

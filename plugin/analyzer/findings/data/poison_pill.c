@@ -188,6 +188,10 @@ static void classify_leading(struct state *state)
     }
 }
 
+/*
+ * Checks a record's key or value, and queues it if it is a poison pill. "Framed" means that it has a schema ID. The
+ * first unframed ones seen are saved in `leading`, because only later framed ones show that they are wrong.
+ */
 static void check_part(struct state *state, const struct kafka_decoded *message, const struct kafka_entries *entries,
                        const struct kafka_data_record *record, enum kafka_payload_part part)
 {
@@ -233,6 +237,7 @@ static void check_part(struct state *state, const struct kafka_decoded *message,
     suspect.pill.offset = is_produced ? record->index : record->offset;
     /* Identify a produced record by its index and its batch's checksum, so that a retry counts once. */
     uint32_t batch = record->v2 != NULL ? entries->entry.batch.crc : entries->entry.legacy_record.crc;
+    /* The complement makes that identity negative, which distinguishes it from the offset of a record that was read. */
     suspect.identity = is_produced ? ~((record->index & INT32_MAX) << 32 | batch) : record->offset & INT64_MAX;
     if (is_pill) {
         kafka_backlog_add(state->backlog, &suspect);
@@ -297,6 +302,10 @@ static void describe_pill(const struct kafka_finding_report *report, struct kafk
     kafka_finding_observe(report, finding, "The %s %s", wmem_strbuf_get_str(subject), problem);
 }
 
+/*
+ * Reports a partition's poison pills: the produced ones, unless more were read. The offset of a produced one is its
+ * index plus the acknowledged base offset, or -1 if that is unknown.
+ */
 static void report_partition(const struct state *state, struct kafka_finding_report *report,
                              const struct partition *partition)
 {

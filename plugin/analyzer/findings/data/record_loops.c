@@ -58,6 +58,10 @@ static bool on_entry(void *context, const struct kafka_decoded *message, const s
     return state->topic->is_produced && !set->is_replication && state->topic->examined < SAMPLE_SIZE;
 }
 
+/*
+ * Counts the rounds in which a host fetches a record and then writes the same key and value back to the topic. A record
+ * that reaches MIN_ROUNDS in a row is in a loop.
+ */
 static void on_record(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries,
                       const struct kafka_data_record *record)
 {

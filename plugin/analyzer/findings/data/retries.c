@@ -160,6 +160,10 @@ static bool may_be_same_topic(const struct kafka_partition *one, const struct ka
     return a == b || a->ref.is_id != b->ref.is_id;
 }
 
+/*
+ * Records the offset of a fetched record that was produced recently. Several offsets for a retried record prove a
+ * duplicate. `recent` is the produced record with the same content, or NULL.
+ */
 static void track_fetched(struct kafka_retries *retries, const struct kafka_decoded *message, struct recent *recent,
                           const struct kafka_record_set *set, const struct kafka_data_record *record)
 {

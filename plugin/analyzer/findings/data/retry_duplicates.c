@@ -46,6 +46,10 @@ static void *create(struct kafka_history *history)
     return state;
 }
 
+/*
+ * Counts the offsets in gaps between a partition's acknowledged writes. A write that was stored without an
+ * acknowledgment leaves such a gap. Idempotent producers (with a producer ID) are skipped.
+ */
 static void on_event(void *context, const struct kafka_event *event)
 {
     const struct state *state = context;
@@ -165,6 +169,10 @@ static void add_retry(struct total *total, const struct kafka_history *history, 
     kafka_evidence_add_frame(&total->evidence, retry->fetched_frame);
 }
 
+/*
+ * Reports the duplicates that a client's retries wrote to a partition. Suspected ones count only as far as gaps in the
+ * acknowledged offsets (`unexplained`) leave room for them.
+ */
 static void report_total(const struct state *state, struct kafka_finding_report *report, const struct total *total)
 {
     const struct kafka_key *key = kafka_lru_key(total);

@@ -146,6 +146,10 @@ static enum split find_strongest(const struct state *state, const struct kafka_t
     return counts[MOVED] >= MIN_KEYS ? MOVED : NONE;
 }
 
+/*
+ * Reports each topic whose keys went to several partitions, with only its strongest kind of split. It is a warning only
+ * for DISPUTED, where each producer is consistent but they disagree.
+ */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

@@ -95,8 +95,8 @@ static void *create(struct kafka_history *history)
 }
 
 /*
- * Tracks a batch, and returns whether MIN_LATE_RUN batches in a row have waited in the producer. Records from well
- * before it was last current do not count, because they are being replayed.
+ * Tracks a batch, and returns whether MIN_LATE_RUN batches in a row have waited in the producer. Records much older
+ * than the producer's last timely batch are replays, and do not count. Both times are Unix milliseconds.
  */
 static bool is_late(const struct state *state, const struct kafka_key *key, int64_t timestamp, int64_t now)
 {
@@ -135,11 +135,13 @@ static enum problem classify(const struct state *state, const struct kafka_key *
     return now - timestamp > MAX_AGE_MS ? OLD : NONE;
 }
 
+/* Compares a batch's CreateTime with the time of its packet, and queues the batch if it is implausible or late. */
 static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     const struct state *state = context;
     const struct kafka_record_set *set = entries->set;
     struct kafka_create_times times = {.last = -1};
+    /* Convert the packet's time to Unix milliseconds. The 1000000000 s that are subtracted equal MIN_PLAUSIBLE_MS. */
     int64_t now =
         kafka_time_between(&(nstime_t){1000000000, 0}, &message->info.at.time) / KAFKA_MILLISECOND + MIN_PLAUSIBLE_MS;
     bool is_produced = set->origin == KAFKA_SET_PRODUCE;
@@ -157,9 +159,14 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     }
 }
 
+/*
+ * Adds a sentence about how far off the timestamps are, and names a wrong unit if that explains them. `scale` is the
+ * timestamp divided by the capture's Unix time in seconds: about 1000 for milliseconds, and 1 for seconds.
+ */
 static void describe_problem(const struct kafka_finding_report *report, struct kafka_finding *finding,
                              const struct batches *batches)
 {
+    /* Round to the nearest hour. */
     int64_t hours = (batches->max_distance_ms / (HOUR_MS / 2) + 1) / 2;
     int64_t now_seconds = batches->evidence.first.time.secs;
     int64_t scale = batches->timestamp / MAX(now_seconds, 1);
@@ -186,6 +193,7 @@ static void describe_problem(const struct kafka_finding_report *report, struct k
     }
 }
 
+/* Reports a topic's batches with one timestamp problem: as late writes for LATE, otherwise as implausible. */
 static void report_batches(struct kafka_finding_report *report, const struct batches *batches)
 {
     const struct kafka_key *key = kafka_lru_key(batches);

@@ -81,7 +81,10 @@ static const struct kafka_topic *topic_at(wmem_array_t *topics, uint32_t index)
     return *(const struct kafka_topic **)wmem_array_index(topics, index);
 }
 
-/* Adds a member to `group`. Adds its subscribed topics (by member) and assigned topics (by group) to `topics`. */
+/*
+ * Counts a member in `group`, and notes whether it is idle or has a topic that it does not subscribe to (`stray`). Adds
+ * its subscribed topics (by member) and assigned topics (by group) to the set `topics`, for find_starved().
+ */
 static void add_member(const struct kafka_finding_report *report, struct group *group, const struct assignment *each,
                        struct kafka_lru *topics)
 {
@@ -193,6 +196,10 @@ static void report_idle(struct kafka_finding_report *report, const struct group 
     finding->count = group->idle;
 }
 
+/*
+ * Reports idle members, and topics that went to a non-subscriber (stray) or to no member (starved). Finding the latter
+ * takes a second pass, because it needs the assignments of all members.
+ */
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     struct kafka_lru *groups = kafka_lru_new_totals(report->scope, sizeof(struct group));

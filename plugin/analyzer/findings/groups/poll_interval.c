@@ -209,6 +209,10 @@ static void describe(const struct kafka_finding_report *report, struct kafka_fin
     }
 }
 
+/*
+ * Reports groups whose members left because they polled too late. One leave that states this reason is enough. Leaves
+ * without a reason must recur, because a consumer may unsubscribe on purpose.
+ */
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     const struct detector *detector = state;

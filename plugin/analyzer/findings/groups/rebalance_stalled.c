@@ -124,6 +124,10 @@ static bool ends_wait(const struct join_wait *wait, const struct kafka_decoded *
     return member != NULL && kafka_list_count(member->assignment) > 0;
 }
 
+/*
+ * Updates a member's wait for an assignment with a response. If that ends the wait, removes it, and keeps a copy if it
+ * is the group's longest and was not expected.
+ */
 static void track_response(const struct state *state, struct group *group, struct join_wait *wait,
                            const struct kafka_decoded *message)
 {
@@ -157,6 +161,10 @@ static bool is_requested_rejoin(const struct join_wait *wait, const struct kafka
     return wait != NULL && wait->is_superseded && kafka_time_between(&wait->answered.time, &now->time) <= SLACK;
 }
 
+/*
+ * Tracks each member's wait from its join request to its assignment, and the member that delays a rebalance while it
+ * sends heartbeats (the laggard). `event` is the exchange's join or leave, or NULL.
+ */
 static void on_message(void *context, const struct kafka_decoded *message)
 {
     const struct state *state = context;
@@ -261,7 +269,10 @@ static bool may_be_surplus(const struct join_wait *wait)
     return !is_classic(wait) && (!wait->has_ended || wait->duration < MIN_UNEXPLAINED_WAIT);
 }
 
-/* Reports a wait, unless it is short or the member may be surplus. Returns whether it did. */
+/*
+ * Reports a member's long wait for an assignment, and blames a member that was slow (the laggard) or fell silent.
+ * Returns false instead if the wait was short, or if the group may just have had no partition to spare.
+ */
 static bool report_wait(struct kafka_finding_report *report, const struct group *group, const struct join_wait *wait)
 {
     const struct kafka_member_event *join = wait->join;

@@ -92,6 +92,10 @@ static bool has_culprit(const struct series *series)
     return MIN(series->triggers, series->rebalances) >= (series->trigger == JOB ? MIN_JOBS : MIN_TRIGGERS);
 }
 
+/*
+ * Returns whether a series of rebalances is excessive: a trigger such as a restart keeps recurring, or the series is
+ * long and has more rebalances than its arrivals and departures (`changes`) explain.
+ */
 static bool is_storm(const struct series *series)
 {
     uint64_t explained = (uint64_t)ROUNDS * series->changes;
@@ -165,7 +169,10 @@ static void track_join(const struct state *state, const struct kafka_event *even
     group->newest = suspect->member = member;
 }
 
-/* Finds members that return with a new ID in the group leader's member list, which includes other hosts. */
+/*
+ * Finds members that return with a new ID in the group leader's member list (the roster), which includes other hosts. A
+ * member is recognized by the prefix of its ID, which is its client ID or instance ID.
+ */
 static void track_roster(const struct state *state, const struct kafka_event *event)
 {
     struct group *group = get_group(state, event->group, &event->at.time);
@@ -236,6 +243,10 @@ static void on_message(void *context, const struct kafka_decoded *message)
     }
 }
 
+/*
+ * Reports a group's series of excessive rebalances, and the client that kept triggering them, if there is one.
+ * Otherwise, it is a warning only if a classic consumer group spent a quarter of the time rebalancing.
+ */
 static void add_finding(struct kafka_finding_report *report, const struct kafka_group *group,
                         const struct series *series)
 {
@@ -274,6 +285,7 @@ static void add_finding(struct kafka_finding_report *report, const struct kafka_
     }
 }
 
+/* Reports each group's storm with the most rebalances: the current series, or the worst earlier one. */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

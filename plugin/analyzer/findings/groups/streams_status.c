@@ -44,6 +44,10 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new(history, sizeof(struct group), KAFKA_LRU_LIMIT);
 }
 
+/*
+ * Reads one field of a StreamsGroupHeartbeat response into `context`: whether the client is a member (a positive
+ * epoch), and a status that prevents any assignment. The detail text follows its status code.
+ */
 static void on_leaf(void *context, const struct kafka_partition_ref *ref _U_, const struct kafka_leaf *leaf)
 {
     struct heartbeat *heartbeat = context;
@@ -66,6 +70,10 @@ static bool has_lasted(const struct episode *episode)
     return episode->status != READY && kafka_evidence_duration(&episode->evidence) >= MIN_DURATION;
 }
 
+/*
+ * Tracks for how long a streams group's heartbeat responses have had the same status. A change starts a new episode.
+ * The previous one is kept if its status prevented assignments for MIN_DURATION.
+ */
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     const struct kafka_key key = {.group = message->sender->group};
@@ -88,6 +96,7 @@ static void on_message(void *state, const struct kafka_decoded *message)
     kafka_evidence_add(&group->current.evidence, &message->info.at);
 }
 
+/* Reports a streams group that got no tasks during an episode, with the coordinator's status as the cause. */
 static void add_finding(struct kafka_finding_report *report, const struct group *group, const struct episode *episode)
 {
     const struct kafka_key key = {.client = episode->client, .group = kafka_lru_key(group)->group};

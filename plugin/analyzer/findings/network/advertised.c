@@ -95,6 +95,10 @@ static struct kafka_partition *find_led_partition(const struct kafka_decoded *me
     return NULL;
 }
 
+/*
+ * Records two things from a Metadata response: the address that the most brokers share, which may misroute requests,
+ * and the first partition leader that a client learns while it has sent only bootstrap requests (!is_working).
+ */
 static void track_metadata(struct client *client, const struct kafka_decoded *message)
 {
     struct kafka_lru *listeners = kafka_lru_new_totals(message->pool, sizeof(uint32_t));
@@ -252,6 +256,11 @@ static void report_unused(struct kafka_finding_report *report, const struct clie
     }
 }
 
+/*
+ * Reports clients that reach the wrong broker at a shared address, or never contact an advertised leader. First
+ * collects the connections in `hosts`: by client host, by listener, by client ID on a broker's host, and by working
+ * route.
+ */
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     const struct kafka_links links = kafka_links_collect(report);

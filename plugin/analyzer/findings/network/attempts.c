@@ -182,6 +182,10 @@ static enum diagnosis find_diagnosis(const struct scan *scan, const struct run *
     return kafka_evidence_duration(&run->links.evidence) >= MAX_RESTART ? STILL_DOWN : MAYBE_RESTART;
 }
 
+/*
+ * Adds a route's run of failed connection attempts to the total for its listener and diagnosis, unless it is brief or
+ * may be a restart. `has_recovered` is true if a working connection ended the run, and false if the capture did.
+ */
 static void end_run(const struct scan *scan, const struct route *route, bool has_recovered)
 {
     const struct run *run = &route->run;
@@ -210,6 +214,10 @@ static void end_run(const struct scan *scan, const struct route *route, bool has
     total->open = MAX(total->open, route->open);
 }
 
+/*
+ * Returns the advice for a run of failed attempts. If a serving broker (BLOCKED) accepts and closes new connections, a
+ * connection limit is suspected, unless a request other than ApiVersions may have provoked the close.
+ */
 static enum kafka_advice_id find_advice(const struct run *run, enum diagnosis diagnosis)
 {
     switch (diagnosis) {
@@ -231,6 +239,10 @@ static enum kafka_advice_id find_advice(const struct run *run, enum diagnosis di
     }
 }
 
+/*
+ * Reports the failed attempts to connect to one listener that have the same diagnosis. The text says how they failed
+ * (`outcomes`, indexed by enum failure) only if all failed alike and without an ICMP error.
+ */
 static void report_total(struct kafka_finding_report *report, const struct route *total, enum diagnosis diagnosis)
 {
     static const char *const outcomes[] = {"got no answer", "were refused", "were closed before any response"};
@@ -281,6 +293,10 @@ static struct route *get_route(const struct scan *scan, const struct kafka_link 
     return kafka_lru_get(scan->routes, &key);
 }
 
+/*
+ * Records a connection on which the server at `address` sent data, and ends the host's run of failures there. The data
+ * counts for the listener, the port, the server's host and the client's host, so that a diagnosis can ask what worked.
+ */
 static void add_success(const struct scan *scan, const struct kafka_link *link, const char *address)
 {
     struct route *route = get_route(scan, link, address);

@@ -73,6 +73,10 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
 }
 
+/*
+ * Reports the failed SASL logins of one user from one address, and names a client from which that user was accepted. In
+ * `all`, the entry with only a user covers all addresses.
+ */
 static void report_sasl(const struct kafka_lru *all, const struct logins *logins, struct kafka_finding_report *report)
 {
     const struct kafka_tally *failures = &logins->failures;

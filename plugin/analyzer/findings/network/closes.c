@@ -203,7 +203,10 @@ static bool is_reset(const struct kafka_link *link)
     return link->closed.frame != 0 && link->closed.frame == link->server->rst.frame;
 }
 
-/* Returns the nanoseconds without data before the client's latest burst, if the server has not answered it. */
+/*
+ * Returns the nanoseconds without data before the client's latest burst of data, or 0 if the server has answered it. A
+ * long pause suggests that the connection expired while it was idle.
+ */
 static int64_t idle_before_burst(const struct kafka_link *link)
 {
     const struct kafka_tcp *tcp = link->tcp;
@@ -256,6 +259,7 @@ static bool has_client_sent_last(const struct kafka_tls_flow *client, const stru
 static bool interrupts_tls(const struct kafka_link *link)
 {
     const struct kafka_tls_flow *client = &link->client->tls;
+    /* Require a third turn of TLS data, because the first two belong to the TLS 1.3 handshake. */
     bool has_handshake = link->client->syn.frame != 0 && link->tcp->tls_turns > 2;
 
     if (has_handshake && kafka_time_between(&link->tcp->first.time, &link->closed.time) <= PROMPT) {
@@ -267,7 +271,7 @@ static bool interrupts_tls(const struct kafka_link *link)
 
 /*
  * Returns whether the server's address became unreachable while the link was idle or closed, as when a restarted broker
- * gets a new address. If the capture lacks the server's last bytes, it may also lack its close.
+ * gets a new address. Such a link is not reported as dropped.
  */
 static bool is_stale(const struct kafka_link *link)
 {
@@ -277,6 +281,7 @@ static bool is_stale(const struct kafka_link *link)
     if (icmp == NULL || icmp->kind != KAFKA_ICMP_UNREACHABLE) {
         return false;
     }
+    /* If the capture lost packets after the server's last data, it may also have lost the server's close. */
     bool may_lack_close =
         link->server->last.frame == 0 || kafka_drops_frame(&link->tcp->drops) > link->server->last_payload.frame;
     if (link->server->fin.frame != 0 || may_lack_close) {
@@ -349,6 +354,10 @@ static enum cause explain_close(const struct listener *listener, const struct ka
     return was_in_use ? UNEXPLAINED : NO_DROP;
 }
 
+/*
+ * Returns why, when and at which request a connection was dropped: the broker's side closed it or stopped acknowledging
+ * data. The cause is NO_DROP if its end was harmless or uncertain, or belongs to another detector.
+ */
 static struct drop classify(const struct kafka_lru *listeners, const struct kafka_link *link)
 {
     const struct kafka_connection *connection = link->connection;
@@ -395,6 +404,10 @@ static struct drop classify(const struct kafka_lru *listeners, const struct kafk
     return drop;
 }
 
+/*
+ * Adds a connection's age at its close to the series, if its start and end were captured. Similar ages suggest a time
+ * limit, such as the expiry of a SASL session.
+ */
 static void add_age(struct series *series, const struct kafka_link *link)
 {
     int64_t age = kafka_time_between(&link->tcp->first.time, &link->closed.time);
@@ -485,6 +498,7 @@ static void check_survival(const struct route *route, const struct kafka_link *l
 static void describe_time_limit(struct kafka_finding_report *report, struct kafka_finding *finding,
                                 const struct series *series)
 {
+    /* Ages count as exact within 2% plus 100 ms (`tolerance`), and as similar within 20%. */
     int64_t tolerance = series->min_age / 50 + 100 * KAFKA_MILLISECOND;
     int64_t spread = series->max_age - series->min_age;
     bool is_similar = spread <= series->min_age / 5;
@@ -663,6 +677,10 @@ static enum kafka_finding_severity find_severity(const struct series *series)
     return is_harmful(series) ? KAFKA_FINDING_WARNING : KAFKA_FINDING_NOTE;
 }
 
+/*
+ * Reports a series of connections that were dropped for the same cause, unless a broker restart may explain it. An
+ * oversized request is reported even then, as a note.
+ */
 static void report_series(const struct kafka_lru *listeners, struct kafka_finding_report *report,
                           const struct series *series)
 {
@@ -705,6 +723,10 @@ static struct kafka_lru *find_cut_hosts(const struct kafka_lru *listeners, const
     return hosts;
 }
 
+/*
+ * Groups the dropped connections into series by client address, port and cause, and reports each. Skips those that an
+ * MTU black hole explains. Drops are not blamed on idleness if the host also lost busy connections (`cut_hosts`).
+ */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

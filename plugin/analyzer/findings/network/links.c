@@ -101,6 +101,7 @@ bool kafka_link_is_rejected(const struct kafka_link *link)
         return false;
     }
     bool was_accepted = link->server->syn.frame != 0;
+    /* The SYN occupies the first offset of the stream. */
     bool has_sent_data = link->server->sent.end > 1;
     if (!was_accepted || has_sent_data || !kafka_link_is_closed_by_server(link)) {
         return false;
@@ -205,6 +206,7 @@ void kafka_observe_other_names(const struct kafka_finding_report *report, struct
     }
 }
 
+/* Adds the links of `other`, which must not be empty. Notes whether they involve other hosts, clients or servers. */
 void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_link_tally *other)
 {
     const struct kafka_link *link = other->first;

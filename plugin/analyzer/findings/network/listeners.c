@@ -38,6 +38,10 @@ static int64_t length_of(const struct kafka_silence *silence)
     return silence->end.frame != 0 ? time_since(&silence->start, &silence->end) : 0;
 }
 
+/*
+ * Ends a listener's ongoing silence (time without a response), which is silences[0], and starts the next. A long one
+ * replaces the shortest in the array, so that the other slots keep the longest that have ended.
+ */
 static void end_silence(struct kafka_silence *silences, const struct kafka_frame_time *now)
 {
     struct kafka_silence *shortest = silences;
@@ -54,6 +58,10 @@ static void end_silence(struct kafka_silence *silences, const struct kafka_frame
     *silences = (struct kafka_silence){.start = *now};
 }
 
+/*
+ * Starts a new silence of a listener at a response. The silence counts as abrupt if the broker was steadily serving
+ * fetches and had not recently handed over a partition.
+ */
 static void track_response(struct kafka_listener *listener, const struct kafka_decoded *message)
 {
     const struct kafka_frame_time *now = &message->info.at;
@@ -139,6 +147,10 @@ struct kafka_advertised kafka_advertised_at(const struct kafka_decoded *message,
     return broker;
 }
 
+/*
+ * Records each listener that a Metadata response advertises, with the partitions that its broker leads (`led`). A host
+ * name, which has no endpoint address, is also recorded under its port alone, to match connections by port.
+ */
 static void track_metadata(struct kafka_lru *listeners, const struct kafka_decoded *message)
 {
     uint32_t listed = kafka_advertised_count(message);

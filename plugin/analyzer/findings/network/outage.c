@@ -90,6 +90,7 @@ static struct outage *get_outage(const struct scan *scan, const struct kafka_tcp
     }
     for (unsigned i = 0; listener != NULL && i < KAFKA_SILENCES; i++) {
         const struct kafka_silence *silence = &listener->silences[i];
+        /* Find the silence that contains the frame. The one at index 0 is ongoing, and has no end. */
         if (frame <= silence->start.frame || (i > 0 && frame >= silence->end.frame)) {
             continue;
         }
@@ -114,6 +115,7 @@ static void add_icmp(struct outage *outage, const struct kafka_tcp_flow *client)
     }
 }
 
+/* Counts a connection's SYNs toward an outage if its listener was silent then and did not accept it (!has_origin). */
 static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *client)
 {
     const struct kafka_tcp_flow *server = kafka_tcp_peer(client);
@@ -122,6 +124,7 @@ static void scan_attempt(const struct scan *scan, const struct kafka_tcp_flow *c
     if (outage == NULL) {
         return;
     }
+    /* The SYN occupies the first offset of the stream, so anything beyond it is data. */
     outage->has_data |= server->sent.end > 1;
     if (!server->has_origin) {
         outage->attempts += client->syn_count;
@@ -153,6 +156,7 @@ static void scan_rejection(const struct scan *scan, const struct kafka_link *lin
         return;
     }
     struct outage *outage = get_outage(scan, link->server, link->tcp->first.frame);
+    /* Require that all attempts ended this way, and that the server closed its last working connection. */
     if (outage != NULL && outage->attempts == outage->closed && find_server_close(outage->silence) != 0) {
         outage->attempts++;
         outage->closed++;
@@ -460,6 +464,10 @@ static bool is_confirmed(const struct outage *outage)
     return has_enough_failures && kafka_evidence_duration(&outage->evidence) >= KAFKA_MIN_SILENCE;
 }
 
+/*
+ * Builds the outages from failed attempts, stuck connections and immediate closes, and calls `callback` for each that
+ * has enough failures and lasts long enough. `state` is the map of listeners.
+ */
 static void for_each_outage(const void *state, struct kafka_finding_report *report,
                             void (*callback)(const struct scan *scan, const struct outage *outage))
 {

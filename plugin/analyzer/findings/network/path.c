@@ -103,6 +103,10 @@ static bool has_harmful_loss(const struct path *path)
     return has_timeout && is_frequent && waits->total >= MIN_TOTAL;
 }
 
+/*
+ * Returns whether a problem cost a client and broker pair enough time to report. `paths` has the pair's delays for each
+ * problem. The default case covers a zero window at either end.
+ */
 static bool is_bad(const struct path paths[PROBLEMS], enum problem problem)
 {
     /* Report delay instead of loss if late ACKs are substantial, because a queue also provokes retransmissions. */
@@ -150,6 +154,10 @@ static bool is_at_client(const struct scan *scan, const struct kafka_link *link,
     return client->paths == client->bad[problem] && broker->paths > broker->bad[problem];
 }
 
+/*
+ * Reports packet loss, late acknowledgments or a zero window on the connections in `path`. `is_client` is true if the
+ * end that they share, and that the finding blames, is the client's host and not the broker's.
+ */
 static void report_path(struct kafka_finding_report *report, struct path *path, enum problem problem, bool is_client)
 {
     const struct kafka_tcp_delays *delays = &path->delays;
@@ -242,6 +250,10 @@ static bool loses_only_large_segment(const struct kafka_tcp_flow *flow)
     return is_retransmitting && is_receiver_alive && delivery->loss_length > delivery->max_delivered;
 }
 
+/*
+ * Reports each client host whose connections are stuck at a large segment, as when it exceeds the MTU of a link. That
+ * needs an ICMP error or smaller packets that still pass, because an outage also leaves connections stuck.
+ */
 static void report_black_holes(struct kafka_finding_report *report, struct kafka_links links)
 {
     struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct black_hole));

@@ -78,6 +78,10 @@ static const struct kafka_hostname *name_of(const struct scan *scan, const struc
     return kafka_hostname_of(scan->report->history->model->dns, link->broker.listener);
 }
 
+/*
+ * Records when and at which address a connection reached a broker's host name, to compare that with DNS failures.
+ * Routes are updated for the client's host and for all hosts, and for the name and all names. NULL stands for all.
+ */
 static void add_link(const struct scan *scan, const struct kafka_link *link)
 {
     const struct kafka_hostname *name = name_of(scan, link);
@@ -294,7 +298,10 @@ static void report_failures(const struct scan *scan, const struct failures *run,
     if (last == NULL) {
         return;
     }
-    /* Skip the run if the host reached the broker in spite of it. */
+    /*
+     * Skip the run if the host reached the broker in spite of it. The frame of its next working connection is
+     * UINT32_MAX if there is none.
+     */
     uint32_t connected = next_connection(scan, last->lookups, run->evidence.first.frame);
     if (connected < last->answered.frame) {
         return;
@@ -341,6 +348,7 @@ static bool is_failure(const struct kafka_dns_query *query)
         return false;
     }
     if (query->is_ipv6) {
+        /* Count an error for AAAA only if the host sent no A query, whose slot is latest[0]. */
         bool has_ipv4_query = query->lookups->latest[0] != NULL;
         return query->result > KAFKA_DNS_NODATA && !has_ipv4_query;
     }
@@ -429,6 +437,7 @@ static bool has_proceeded(const struct kafka_dns_query *query, uint32_t connecte
 static void scan_delay(const struct scan *scan, const struct kafka_dns_query *query, bool is_ipv4_slow)
 {
     const struct kafka_lookups *lookups = query->lookups;
+    /* Find the frame of the latest answer with an IPv4 [0] or IPv6 [1] address. It is 0 if there is none. */
     uint32_t resolved = MAX(answered_frame(lookups->resolved[0]), answered_frame(lookups->resolved[1]));
     uint32_t connected = next_connection(scan, lookups, query->first->sent.frame);
     bool is_silent = query->retries > 0 && (query->answered.frame == 0 || query->has_failed_over);
@@ -551,6 +560,10 @@ static uint32_t find_return(const struct scan *scan, const struct kafka_hostname
     return arrived != 0 ? MIN(arrived, relisted) : relisted;
 }
 
+/*
+ * Reports a host that keeps failing to connect to a broker's old address although the broker is running, as with a
+ * stale DNS answer. `has_recovered` is true if a working connection ended the attempts, and false if the capture did.
+ */
 static void report_attempts(const struct scan *scan, const struct route *route, bool has_recovered)
 {
     const struct kafka_finding_report *report = scan->report;

@@ -149,6 +149,7 @@ static void observe_window(const struct kafka_finding_report *report, struct kaf
     }
     kafka_finding_observe(report, finding, "The rate is %.0f kB per round trip of %s", in_flight / 1000,
                           kafka_describe_duration(report, round_trip));
+    /* This advice is only for Fetch responses. Slow requests have no partition. */
     if (transfers->partition != NULL) {
         finding->advice = KAFKA_ADVICE_SLOW_TRANSFER_WINDOW;
     }

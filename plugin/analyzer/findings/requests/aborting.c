@@ -51,6 +51,10 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
 }
 
+/*
+ * Reports each transactional ID whose latest transactions were all aborted. It is only a note, because aborts may be
+ * intended, unless there are many or the coordinator had to end several (`abandoned`).
+ */
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     for (const struct aborts *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {

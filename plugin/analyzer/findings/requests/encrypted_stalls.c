@@ -41,6 +41,11 @@ static bool is_stall(const struct kafka_tcp_flow *client, const struct kafka_tcp
     return is_handshake || client->waits.count / MIN_RATIO >= MAX(client->waits.long_count, 1);
 }
 
+/*
+ * Adds an unusually long wait for a response to its broker's stalls. Silence of the broker counts only in waits that
+ * overlap the longest, which form one incident. `is_abandoned` is true if the client closed the connection without a
+ * response.
+ */
 static void add_wait(struct kafka_lru *brokers, const struct kafka_link *link, const struct kafka_tcp_wait *wait,
                      bool is_abandoned)
 {
@@ -93,6 +98,10 @@ static void add_link(struct kafka_lru *brokers, const struct kafka_link *link)
     }
 }
 
+/*
+ * Reports the long waits at one broker on connections that were not decrypted. The broker counts as frozen if it sent
+ * nothing during several overlapping waits, although its host acknowledged packets (KAFKA_SILENT_PROCESS).
+ */
 static void report_stalls(struct kafka_finding_report *report, const struct stalls *stalls)
 {
     const struct kafka_broker *broker = &stalls->link->broker;

@@ -134,7 +134,10 @@ static bool has_own_kind(const struct kafka_decoded *message, int16_t code)
     return lacks_replicas && message->info.api_key == KAFKA_API_PRODUCE;
 }
 
-/* Returns the threshold for an error, or NULL if it merely answers a query, as TOPIC_ALREADY_EXISTS does. */
+/*
+ * Returns how often and how long an error must recur to be reported, or NULL if it merely answers a query, as
+ * TOPIC_ALREADY_EXISTS does.
+ */
 static const struct threshold *find_threshold(const struct kafka_decoded *message,
                                               const struct kafka_response_error *error,
                                               const struct kafka_partition *partition)
@@ -186,7 +189,10 @@ static void extend_run(struct run *run, const struct kafka_frame_time *at)
     run->last = *at;
 }
 
-/* Adds an error to the run under `key`, and returns the run. If the key has a client, its success ends the run. */
+/*
+ * Adds an error to the run of consecutive errors under `key`, and returns the run. A long pause restarts it, as does a
+ * success if the key has a client. Failed work after a pause of MIN_EPISODE_PAUSE counts as a new episode.
+ */
 static struct run track_run(const struct state *state, struct kafka_key key, const struct input *input)
 {
     const struct kafka_occurrence *response = &input->response;
@@ -225,6 +231,10 @@ static struct kafka_key series_key(const struct input *input)
     return key;
 }
 
+/*
+ * Adds an error from the backlog to its series, which is the unit of reporting. The series becomes persistent once a
+ * run of consecutive errors reaches the threshold. A series that has ended without being reportable starts over.
+ */
 static void process(void *context, const void *data)
 {
     const struct state *state = context;
@@ -293,7 +303,10 @@ static uint32_t *get_cluster_size(const struct state *state, const struct kafka_
     return kafka_lru_get(state->cluster_sizes, &(struct kafka_key){.name = cluster});
 }
 
-/* Keeps the first defect of each sort until the response arrives. */
+/*
+ * Keeps the first corruption and the first broken rule in a partition's produced records until the response arrives, so
+ * that they can explain its error.
+ */
 static void add_defects(const struct state *state, const struct kafka_decoded *request,
                         const struct kafka_record_set *set, struct kafka_record_defects found)
 {
@@ -348,6 +361,10 @@ static void track_failure(const struct state *state, struct kafka_key key, const
     failure->latest = *input;
 }
 
+/*
+ * Forgets a client's unresolved failure after a success in `frame`, unless that frame also had the error. Also forgets
+ * the failure under the ID that the topic had before it was recreated.
+ */
 static void clear_failure(const struct state *state, struct kafka_key key, uint32_t frame)
 {
     struct failure *failure = kafka_lru_find(state->failures, &key);
@@ -361,6 +378,10 @@ static void clear_failure(const struct state *state, struct kafka_key key, uint3
     }
 }
 
+/*
+ * Queues an error of a response with its threshold and likely cause, to decide later whether it persists. The broker's
+ * message is copied only once per origin, and never if it may repeat a secret from the request.
+ */
 static void on_error(void *context, const struct kafka_decoded *message, const struct kafka_response_error *error)
 {
     struct state *state = context;
@@ -423,6 +444,10 @@ static void track_recovered_topics(const struct state *state, const struct kafka
     }
 }
 
+/*
+ * Records the successes in a response, which end runs of errors and resolve failures. Also stores the number of brokers
+ * in a Metadata response, which helps to explain errors.
+ */
 static void on_message(void *context, const struct kafka_decoded *message)
 {
     struct state *state = context;
@@ -553,6 +578,7 @@ static void observe_requests(const struct kafka_finding_report *report, struct k
                           series->has_other_errors ? " or a similar one" : "");
 }
 
+/* Adds and returns the finding for a series of the same error, with its requests, its cause and the broker's text. */
 static struct kafka_finding *report_series(struct kafka_finding_report *report, const struct series *series)
 {
     const struct kafka_tally *tally = &series->tally;
@@ -654,6 +680,10 @@ static void observe_unresolved(const struct kafka_finding_report *report, struct
     }
 }
 
+/*
+ * Reports each series of errors that persisted, that no success followed (a warning), or that kept returning (a note).
+ * A missing topic is only a note if the client's writes succeed, and is ignored if they began well before the errors.
+ */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

@@ -131,6 +131,10 @@ static bool is_series(const struct stalls *stalls)
     return stalls->tally.count >= SERIES_COUNT && kafka_evidence_duration(&stalls->tally.evidence) >= SERIES_DURATION;
 }
 
+/*
+ * Returns whether a set of late requests deserves a finding: one was very late or timed out, or shorter delays form a
+ * long series. The limit is lower if they waited for a follower that had stopped fetching.
+ */
 static bool is_reportable(const struct stalls *stalls, enum cause cause)
 {
     int64_t min_delay = stalls->has_follower_stopped ? HARMFUL_DELAY : KAFKA_MIN_STALL;
@@ -172,6 +176,10 @@ static bool has_timed_out(const struct request_wait *wait)
            wait->delay > exchange->timeout_ms * KAFKA_MILLISECOND;
 }
 
+/*
+ * Adds a late request to the stalls under `key`, whose category is the cause, and returns them. Earlier delays that are
+ * too minor to report are discarded after a pause of SERIES_PAUSE, so that isolated ones do not add up.
+ */
 static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *key, const struct request_wait *wait)
 {
     const struct kafka_exchange *exchange = wait->exchange;
@@ -229,7 +237,10 @@ static bool needs_controller(int16_t key)
            key == KAFKA_API_ENVELOPE;
 }
 
-/* Returns the key, with the cause as its category, for a late request that was at the head of the queue. */
+/*
+ * Determines why a request at the head of its connection's queue was late. Returns the key under which it is counted,
+ * whose category is the enum cause. The first matching cause wins.
+ */
 static struct kafka_key classify(const struct request_wait *wait)
 {
     const struct kafka_times times = kafka_times_get(wait->exchange);
@@ -313,6 +324,10 @@ static void track_delay(const struct state *state, struct connection *connection
     }
 }
 
+/*
+ * Counts a response as late if its time exceeds what is expected: the request's long poll, throttling and transfer
+ * (`own`), and those of the requests ahead of it (`queued`). A request stuck behind a long poll counts separately.
+ */
 static void track_response(const struct state *state, const struct kafka_decoded *message)
 {
     const struct kafka_exchange *exchange = message->exchange;
@@ -340,6 +355,7 @@ static void track_response(const struct state *state, const struct kafka_decoded
         const struct kafka_key key = make_key(&wait, LONG_POLL);
         (void)add_wait(state->stalls, &key, &wait);
     }
+    /* Record the expected wait, so that it is not held against the requests that were queued behind this one. */
     if (own > 0 || queued > 0 || throttle > 0) {
         const struct kafka_period period = {kafka_time_add(response->last, -own),
                                             kafka_time_add(response->last, throttle)};
@@ -488,6 +504,10 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     }
 }
 
+/*
+ * Adds a connection's oldest unanswered request to `stalls` if it is overdue, or else to `timeouts` if the client gave
+ * up on it. This needs a capture with empty TCP segments, whose ACKs show that the broker received the request.
+ */
 static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts, const struct connection *connection)
 {
     const struct kafka_tcp *tcp = connection->connection->tcp;
@@ -525,6 +545,10 @@ static void add_unanswered(struct kafka_lru *stalls, struct kafka_lru *timeouts,
     }
 }
 
+/*
+ * Reports a client that repeatedly closed its connection before a response was complete. timeouts->age is how long it
+ * waited each time, which suggests its timeout, or 0 if it closed during the response.
+ */
 static void report_timeouts(struct kafka_finding_report *report, const struct timeouts *timeouts)
 {
     const struct kafka_exchange *exchange = timeouts->latest;
@@ -555,6 +579,7 @@ static void report_timeouts(struct kafka_finding_report *report, const struct ti
     kafka_tally_describe(report, tally, finding);
 }
 
+/* Returns the advice for a cause. If only ApiVersions is late, which opens a connection, new connections are slow. */
 static enum kafka_advice_id find_advice(const struct stalls *stalls, enum cause cause)
 {
     static const enum kafka_advice_id by_cause[] = {
@@ -636,6 +661,10 @@ static void observe_worst(const struct kafka_finding_report *report, struct kafk
                           kafka_describe_broker(report, stalls->worst_broker));
 }
 
+/*
+ * Reports the late requests that have one cause, with the slowest of them and the evidence for that cause. For
+ * FOLLOWER, the key's number is the follower's broker ID.
+ */
 static void report_stalls(struct kafka_finding_report *report, const struct stalls *stalls)
 {
     const struct kafka_key *key = kafka_lru_key(stalls);

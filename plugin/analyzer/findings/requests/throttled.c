@@ -46,6 +46,10 @@ static void on_message(void *state, const struct kafka_decoded *message)
     }
 }
 
+/*
+ * Reports each user and client ID that a quota delayed by MIN_TOTAL_MS in total. It is only a note, unless a single
+ * delay was as long as a stall.
+ */
 static void report_findings(const void *state, struct kafka_finding_report *report)
 {
     for (const struct throttling *client = kafka_lru_next(state, NULL); client != NULL;

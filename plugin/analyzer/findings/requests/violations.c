@@ -152,6 +152,10 @@ static bool has_wrong_format(const struct kafka_decoded *message, const struct k
     return !rules->may_have_zstd && kafka_attributes_codec(kafka_entry_attributes(entry)) == KAFKA_CODEC_ZSTD;
 }
 
+/*
+ * Counts a protocol violation if a readable batch has a format or codec that its API version does not allow, or an
+ * invalid header. More rules apply to a produced batch, because compaction may have changed a fetched one.
+ */
 static void on_entry_end(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
     const struct kafka_record_set_entry *entry = &entries->entry;
@@ -248,6 +252,10 @@ static void describe_effects(const struct kafka_finding_report *report, struct k
     }
 }
 
+/*
+ * Reports the protocol violations of one kind by one client or broker, with their cause and their effects. The key's
+ * API is -1 if the violation is not specific to one.
+ */
 static void report_series(struct kafka_finding_report *report, const struct series *series)
 {
     const struct kafka_key *key = kafka_lru_key(series);

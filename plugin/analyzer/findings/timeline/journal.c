@@ -204,12 +204,17 @@ static void track_follower(struct journal *journal, struct kafka_broker_id node,
     *last = *now;
 }
 
+/*
+ * Collects what the timeline infers from messages: which broker coordinates a member, when a follower (a replica ID of
+ * 0 or more) fetches, and which client first used each transaction.
+ */
 static void on_message(void *state, const struct kafka_decoded *message)
 {
     struct journal *journal = state;
     const struct kafka_member *member = message->sender->member;
     wmem_array_t *transactions = message->exchange->state != NULL ? message->exchange->state->transactions.all : NULL;
 
+    /* A response that renews a member's session comes from its coordinator. */
     if (!message->info.is_request && member != NULL && member->answered.frame == message->info.at.frame) {
         track_coordinator(journal, &(struct kafka_event){.at = message->info.at,
                                                          .group = member->group,
@@ -258,6 +263,10 @@ static void list_listing(struct kafka_finding_report *report, const struct kafka
     event->cluster = change->listing->cluster_id;
 }
 
+/*
+ * Adds a timeline event for a partition leader or, if the entry has a group, a coordinator that the traffic shows to
+ * have moved. Skips it if the two brokers turned out to be the same, or to be in different clusters.
+ */
 static void list_move(struct kafka_finding_report *report, struct kafka_partition_changes *changes,
                       const struct entry *entry)
 {
@@ -305,6 +314,10 @@ static bool has_informative_reason(const struct kafka_member_event *request)
     return !g_str_has_prefix(request->reason, "need to re-join with");
 }
 
+/*
+ * Describes a join or leave, such as "billing at 10.0.0.5 left". Adds the client's reason if it is informative, unless
+ * the report omits contents, because a reason may quote records.
+ */
 static const char *describe_cause(const struct kafka_finding_report *report, const struct kafka_member_event *cause)
 {
     const char *client = kafka_describe_client(report, cause->identity->client);
@@ -355,6 +368,10 @@ static struct kafka_timeline_event *list_request(struct kafka_finding_report *re
     return event;
 }
 
+/*
+ * Adds a timeline event for a transaction that was aborted, or whose abort request failed or went unanswered. Ignores
+ * transactions that are open, commit, or have an unknown outcome.
+ */
 static void list_abort(struct kafka_finding_report *report, const struct kafka_transaction *transaction,
                        const struct kafka_client *client)
 {
@@ -387,6 +404,10 @@ static void list_abort(struct kafka_finding_report *report, const struct kafka_t
     }
 }
 
+/*
+ * Returns whether an event may be false because several clusters use the name of its group or topic. The new state of a
+ * reported change (`after`) has frame 0 if several clusters had named leaders by then.
+ */
 static bool mixes_clusters(const struct entry *entry)
 {
     const struct kafka_partition *partition = entry->event.partition;

@@ -67,6 +67,7 @@ static struct moment *add(struct kafka_partition_changes *changes, enum kafka_ti
     return moment;
 }
 
+/* Inserts a broker ID into a sorted set. Ignores it if it is negative (no broker) or present, or if the set is full. */
 static void add_broker(struct brokers *set, int32_t id)
 {
     uint32_t i = 0;
@@ -97,6 +98,7 @@ void kafka_partition_changes_add_leader(struct kafka_partition_changes *changes,
     bool is_older = after->epoch >= 0 && after->epoch < before->epoch;
     const char *variant = name_leader_change(before, after);
     const char *remark = is_older ? " (older epoch: stale metadata or a recreated topic)" : "";
+    /* Share one timeline event, a moment, with the changes in this frame that have the same variant and remark. */
     struct moment *moment =
         add(changes, KAFKA_TIMELINE_LEADER_CHANGED, wmem_strdup_printf(changes->report->scope, "%s%s", variant, remark),
             change, after->leader);
@@ -143,6 +145,7 @@ void kafka_partition_changes_add_isr(struct kafka_partition_changes *changes, co
         count++;
         const char *identity = wmem_strdup_printf(changes->report->scope, "replica %d", id);
         bool has_left = old_id < new_id;
+        /* Share one timeline event, a moment, among this replica's partitions. The -1 means no new leader. */
         struct moment *moment =
             add(changes, has_left ? KAFKA_TIMELINE_ISR_SHRUNK : KAFKA_TIMELINE_ISR_EXPANDED, identity, change, -1);
         moment->after = after;
@@ -169,7 +172,10 @@ static const char *describe_brokers(wmem_allocator_t *scope, const int32_t *ids,
     return wmem_strbuf_get_str(text);
 }
 
-/* Completes the event of a reported change of leader, and returns "from ... to ...". */
+/*
+ * Sets the broker and state of the event for the leader changes in one frame, and returns "from ... to ...". The broker
+ * is the new leader or, without one, the old one. It is -1 if there are several.
+ */
 static const char *complete_leader(wmem_allocator_t *scope, const struct moment *moment)
 {
     struct kafka_timeline_event *event = moment->event;

@@ -36,7 +36,10 @@ static int compare_events(const void *one, const void *other)
     return (int)a->kind - (int)b->kind;
 }
 
-/* Returns whether an event changes the state of its broker. `states` has the latest such event of each. */
+/*
+ * Returns whether a "lost" or "back" event changes its broker's state, so that the timeline omits repeats. If so,
+ * stores it in `states` as the broker's latest. A "back" event also gets the duration of the outage.
+ */
 static bool is_transition(const struct kafka_model *model, struct kafka_lru *states, struct kafka_timeline_event *event)
 {
     const struct kafka_key key = kafka_broker_key(

@@ -55,6 +55,10 @@ static const struct kafka_group_offset *find_single_step(wmem_array_t *offsets)
     return step;
 }
 
+/*
+ * Counts an OffsetCommit in the consumer's streak. It is wasteful if it advances one offset by one (`step`) while more
+ * records wait. If the lag is unknown (frame 0), a commit right after the previous response counts instead.
+ */
 static void process(void *context, const void *data)
 {
     const struct state *state = context;

@@ -103,7 +103,10 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     }
 }
 
-/* Adds a single finding, for the busiest route, because the replica selector is a cluster setting. */
+/*
+ * Reports the client and partition with the most fetches from another rack, and counts the rest in `others`. One
+ * finding is enough, because the replica selector is a cluster setting.
+ */
 static void report_findings(const void *context, struct kafka_finding_report *report)
 {
     const struct state *state = context;

@@ -126,6 +126,7 @@ static void on_record(void *state, const struct kafka_decoded *message G_GNUC_UN
     }
 }
 
+/* Explains a hot partition by its majority key. The key is quoted only if it is text and contents may be shown. */
 static void explain_key(const struct kafka_finding_report *report, struct kafka_finding *finding,
                         const struct vote *vote)
 {
@@ -142,7 +143,10 @@ static void explain_key(const struct kafka_finding_report *report, struct kafka_
                           vote->matches, vote->sampled, key);
 }
 
-/* Merges a partition's counts under its topic's name and ID. Both can exist, because this detector has no backlog. */
+/*
+ * Merges the counts that a partition has under its topic's name and under its ID. Both can exist, because this detector
+ * counts records at once instead of waiting for the name (backlog.h).
+ */
 static void merge(struct partition *sum, const struct partition *part)
 {
     if (sum->records == 0) {

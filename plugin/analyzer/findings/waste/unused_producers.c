@@ -26,6 +26,7 @@ static void *create(struct kafka_history *history)
     return kafka_lru_new_window(history, sizeof(struct client), KAFKA_LRU_LIMIT);
 }
 
+/* Counts a producer as used when a write is acknowledged under a producer ID that differs from the client's last. */
 static void on_event(void *state, const struct kafka_event *event)
 {
     if (event->kind != KAFKA_EVENT_WRITE_ACKNOWLEDGED || event->write.producer_id < 0) {

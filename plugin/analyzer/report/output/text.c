@@ -78,7 +78,10 @@ static bool narrow_names(struct kafka_writer *writer)
     return (*widest)-- > MIN_NAME_WIDTH;
 }
 
-/* Returns the width of a line without its last cell, or 0 if there are no columns. */
+/*
+ * Fits the table to the line: hides optional columns from the right, then narrows names if the width is enforced.
+ * Returns the width without the last cell (0 without columns), by which the caller notices that columns have moved.
+ */
 static size_t fit_columns(struct kafka_writer *writer)
 {
     size_t limit = writer->line_width > 0 ? writer->line_width : LINE_WIDTH;

@@ -79,6 +79,7 @@ void kafka_writer_finish(struct kafka_writer *writer)
 /* The writer that last wrote to standard output, for comparison only; or NULL. */
 static const struct kafka_writer *last_writer;
 
+/* Prefixes the current line with "== " and `text`. A blank line separates it from any earlier output. */
 static void prepend_title(struct kafka_writer *writer, const char *text)
 {
     bool follows_output = writer->is_continuation || (writer->file == stdout && last_writer != NULL);

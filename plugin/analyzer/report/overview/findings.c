@@ -303,7 +303,10 @@ static void count_unread(struct kafka_scan *scan, const struct kafka_examined *e
     }
 }
 
-/* Sets state->selected and the result's findings. The detectors must be running. */
+/*
+ * Returns the findings so far, and stores those that match the filter, topic and group in the run's state. `is_last`
+ * means that no packets follow. Two scopes alternate, so the previous result stays valid. Needs running detectors.
+ */
 static struct kafka_finding_report evaluate(struct kafka_table_run *run, const struct kafka_history *history,
                                             bool is_last)
 {
@@ -379,6 +382,7 @@ static const char *list_gaps(const struct kafka_table_run *run, const struct kaf
     return text;
 }
 
+/* Returns the text that replaces an empty list of findings, with whatever limited the search. */
 static const char *describe_absence(const struct kafka_table_run *run, const struct kafka_examined *examined)
 {
     const struct findings *state = run->state;

@@ -256,7 +256,7 @@ static void describe_connections(const struct context *context, wmem_strbuf_t *l
     }
 }
 
-/* The client that has looked up a topic most often without using it. */
+/* Appends the client that requested a topic's Metadata most often without using it, if at least MIN_LOOKUPS times. */
 static void append_lookups(const struct context *context, wmem_strbuf_t *line)
 {
     wmem_array_t *lists[] = {context->measured->producers, context->measured->consumers};
@@ -279,6 +279,10 @@ static void append_lookups(const struct context *context, wmem_strbuf_t *line)
     }
 }
 
+/*
+ * Writes the overview line on requests: counts, errors and the longest processing time. The put functions record the
+ * same numbers as named values.
+ */
 static void describe_requests(const struct context *context, wmem_strbuf_t *line)
 {
     const struct kafka_client_row *slowest = NULL;
@@ -435,6 +439,10 @@ static void append_uncontacted(const struct context *context, wmem_strbuf_t *lin
     }
 }
 
+/*
+ * Writes the overview line on produced records by outcome, naming the client with the largest share of each problem.
+ * The put functions record the same numbers as named values.
+ */
 static void describe_writes(const struct context *context, wmem_strbuf_t *line)
 {
     struct kafka_lru *sums = new_sums(context);
@@ -581,6 +589,10 @@ static void append_created(const struct context *context, wmem_strbuf_t *line)
     }
 }
 
+/*
+ * Writes the overview line on consumers: records consumed, redelivered and skipped, and the largest committed lag. The
+ * put functions record the same numbers as named values.
+ */
 static void describe_reads(const struct context *context, wmem_strbuf_t *line)
 {
     struct kafka_lru *sums = new_sums(context);
@@ -653,6 +665,10 @@ static void append_departed(const struct context *context, wmem_strbuf_t *line)
     }
 }
 
+/*
+ * Writes the overview line on groups: members, those without partitions or commits, and rebalances. The put functions
+ * record the same numbers as named values.
+ */
 static void describe_groups(const struct context *context, wmem_strbuf_t *line)
 {
     const struct kafka_finding_report *report = context->report;
@@ -739,7 +755,10 @@ static void append_turns(const struct context *context, wmem_strbuf_t *line, con
     wmem_strbuf_append_printf(line, "%s received", size(context, kafka_histogram_median(&turns->received)));
 }
 
-/* Shows the encrypted paths with the most turns, the most bytes and the longest round trip. Empty if there are none. */
+/*
+ * Shows the encrypted client-to-broker paths with the most turns (client data, then the reply), the most bytes and the
+ * longest round trip. Empty if there are none. The paths are sorted by bytes, so the first is the largest.
+ */
 static void describe_encrypted(const struct context *context, wmem_strbuf_t *line)
 {
     const struct kafka_tcp_path *busiest = NULL;

@@ -43,6 +43,7 @@ void kafka_tcp_path_add(struct kafka_tcp_path *path, wmem_allocator_t *scope, co
     }
 }
 
+/* Sorts encrypted paths first, then by descending bytes, and then in the order of their first connections. */
 static int compare_paths(const void *one, const void *other)
 {
     const struct kafka_tcp_path *a = *(const struct kafka_tcp_path *const *)one;

@@ -200,6 +200,7 @@ static void extend_period(nstime_t *first, nstime_t *last, const nstime_t *from,
     }
 }
 
+/* Counts a message's request and errors for its broker, notes a member's group, and extends the period. */
 static void on_message(struct kafka_table_run *run, const struct kafka_tapped *message)
 {
     struct summary *summary = run->state;
@@ -497,7 +498,10 @@ static void collect_findings(const struct kafka_table_run *run, struct subject *
     }
 }
 
-/* Returns the length of the period in nanoseconds, or 0. Time in which no broker responded is part of it. */
+/*
+ * Sets the capture's first time, last time and duration, and returns the duration in nanoseconds, or 0. Without a
+ * filter, the period includes TCP segments, so that time in which no broker responded is part of it.
+ */
 static int64_t set_period(const struct kafka_table_run *run, const struct kafka_history *history,
                           struct subject *capture)
 {
@@ -523,7 +527,7 @@ static int compare_counts(int64_t one, int64_t other)
     return (one < other) - (one > other);
 }
 
-/* A lost broker comes first, followed by the subjects with the most lag, records and requests. */
+/* Sorts the summary's rows: brokers that Metadata no longer lists, then by descending lag, records and requests. */
 static int compare_subjects(const void *one, const void *other)
 {
     const struct kafka_cell *a = (*(struct subject *const *)one)->cells;

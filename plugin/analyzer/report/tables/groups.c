@@ -99,6 +99,7 @@ static const char *event_name(const struct kafka_member_event *event)
     return event->is_leave ? "leave" : "join";
 }
 
+/* Adds the row for a member's join, leave or removal. This is a GFunc over the events of one request. */
 static void add_event(void *data, void *context)
 {
     const struct kafka_member_event *event = data;
@@ -145,6 +146,10 @@ static void add_error(void *context, const struct kafka_response_error *error)
     source->has_error = true;
 }
 
+/*
+ * Returns the event name for a response that changed a member's state. In the heartbeat-based protocols (KIP-848),
+ * `generation` is the member epoch, and a negative one means that the member left.
+ */
 static const char *change_name(int16_t api_key, int32_t generation)
 {
     if (api_key == KAFKA_API_JOIN_GROUP) {
@@ -205,7 +210,10 @@ static void add_change(const struct source *source, const struct kafka_member_ch
     }
 }
 
-/* A response of an unknown group is not tracked. It has a row if it shows a change by itself. */
+/*
+ * Adds a row for a response whose group is unknown, if the response alone shows a change: a join, a sync, a leave or an
+ * assignment. The duration of the rebalance is unknown (-1).
+ */
 static void on_untracked_response(const struct source *source)
 {
     struct kafka_body body;

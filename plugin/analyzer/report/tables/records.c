@@ -384,6 +384,7 @@ static bool is_set_selected(struct kafka_table_run *run, const struct kafka_reco
     return kafka_topic_selection_includes(&run->topic, set);
 }
 
+/* Sets the cells that all records of a selected record set share, and passes its entries to on_entry() for the rows. */
 static void add_set(struct kafka_table_run *run, const struct kafka_record_set *set)
 {
     struct records *records = run->state;

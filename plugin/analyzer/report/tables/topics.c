@@ -159,6 +159,10 @@ static int compare_rows(const void *a, const void *b)
     return order;
 }
 
+/*
+ * Returns whether a row matches the topic and group options. Any of its groups may match, and only consumers have one.
+ * A row of commits is omitted if a Fetch row covers the same consumer.
+ */
 static bool is_selected(struct kafka_table_run *run, const struct kafka_partition_row *row)
 {
     bool is_consumer = row->origin == KAFKA_SET_FETCH || row->origin == KAFKA_SET_SHARE_FETCH;

@@ -147,7 +147,10 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
     return request->exchange->awaits_followers ? "waiting for this broker or a follower (acks=all)" : NULL;
 }
 
-/* Returns whether the capture or the client ended while the broker was entitled to wait for data. */
+/*
+ * Returns whether the capture or the client ended while the broker was entitled to wait for data. `reason` is NULL if
+ * nothing explains the missing response. `age` is how long the request has waited, in nanoseconds.
+ */
 static bool is_long_poll(const struct request *request, const char *reason, int64_t age)
 {
     const struct kafka_exchange *exchange = request->exchange;
