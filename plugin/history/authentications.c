@@ -25,6 +25,7 @@ static struct kafka_authentications *ensure_list(struct kafka_authentications **
     return *authentications;
 }
 
+/* Returns the authentication attempt with a 1-based number, or NULL. */
 static struct kafka_authentication *find(const struct kafka_authentications *list, uint32_t number)
 {
     if (number == 0 || number > kafka_list_count(list->all)) {

@@ -46,7 +46,10 @@ static void track_message(struct kafka_coverage *coverage, const struct kafka_fr
     }
 }
 
-/* Offsets in decrypted data are unrelated to those of TCP, but TLS cannot decrypt a record without all earlier ones. */
+/*
+ * Marks a TLS flow as decoded up to its next gap, and notes an incomplete message. Offsets in decrypted data are
+ * unrelated to those of TCP, but TLS cannot decrypt a record without all earlier ones.
+ */
 static void track_decrypted(const struct kafka_framed *framed)
 {
     struct kafka_tcp_flow *flow = framed->flow;
@@ -61,6 +64,10 @@ static void track_decrypted(const struct kafka_framed *framed)
     flow->tcp->is_decrypted = true;
 }
 
+/*
+ * Records a span of a plaintext flow as decoded, or as awaited if it is incomplete, so that undecoded bytes can be
+ * reported. Also finalizes `head_end`, before which bytes may be a preamble or belong to exchanges before the capture.
+ */
 static void track_plaintext(const struct kafka_framed *framed, bool is_message)
 {
     struct kafka_tcp_flow *flow = framed->flow;

@@ -152,6 +152,10 @@ static void on_name(struct walk *walk, const struct kafka_leaf *leaf)
     }
 }
 
+/*
+ * Collects the error codes of the current struct and what they concern: names, a partition and the first offline
+ * replica. Other array elements (index >= 0) are ignored.
+ */
 static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct walk *walk = context;

@@ -231,6 +231,10 @@ static void compute_waiting(struct kafka_times *times, struct interval *remainin
     }
 }
 
+/*
+ * Splits a response time into its components. Each cause in turn consumes a part of `remaining`, the time until the
+ * first byte of the response, so that no time counts twice. What is left is broker processing.
+ */
 static struct kafka_times compute_times(const struct kafka_exchange *exchange,
                                         const struct kafka_last_response *previous,
                                         const struct kafka_response_timing *response)

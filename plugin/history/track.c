@@ -324,6 +324,7 @@ static const struct kafka_topic *first_topic(const struct kafka_decoded *request
     return kafka_topic_intern(request->history->model->topics, &contents->first_topic);
 }
 
+/* Stores a request's timeout (-1 if not captured), first topic and client details, and calls its API's trackers. */
 static void track_request(const struct kafka_decoded *request)
 {
     const struct kafka_contents *contents = kafka_contents(request);
@@ -518,7 +519,10 @@ static void defer_response(const struct kafka_received_pdu *received)
     }
 }
 
-/* Reads the throttle time of a response whose request was not captured. If its candidates disagree, it is uncertain. */
+/*
+ * Reads the throttle time of a response whose request was not captured, trying each guessed API. It is uncertain if the
+ * guesses disagree. A flexible version implies a broker that responds at once and then stops reading (KIP-219).
+ */
 static void assume_throttling(struct kafka_response_timing *response, const struct kafka_assumption *assumption,
                               const struct kafka_cursor *bytes)
 {

@@ -191,8 +191,8 @@ static bool is_gap_permanent(struct kafka_tcp_flow *flow, int64_t start, const t
 }
 
 /*
- * Sets up the state that TCP maintains only if the preference is on from the start of a connection. Returns the
- * conversation, or NULL if the segment is not to be ordered.
+ * Sets up Wireshark's TCP state for out-of-order reassembly, which TCP maintains only if that preference is on from the
+ * start of a connection. Returns the conversation, or NULL if the segment is not to be ordered.
  */
 static conversation_t *prepare(tvbuff_t *tvb, const packet_info *pinfo, struct kafka_tcp_flow *flow, int64_t start)
 {

@@ -133,8 +133,10 @@ static const char *ip_address(const struct kafka_model *model, const struct kafk
     return intern(model, kafka_format_address(NULL, at), false);
 }
 
+/* Returns the interned "host:port", or NULL without a host. `is_quoted` is true if it comes from a Kafka message. */
 static const char *with_port(const struct kafka_model *model, const char *host, uint16_t port, bool is_quoted)
 {
+    /* Use the real text, even while the name is hidden. */
     host = kafka_name_key(host);
     if (host == NULL) {
         return NULL;
@@ -362,7 +364,10 @@ static bool is_unanswered_attempt(const struct kafka_tcp_flow *flow, uint32_t fr
     return flow != NULL && flow->tcp->first.frame > frame && !flow->source->has_sent && flow->tcp->talker == NULL;
 }
 
-/* Applies the rules that need no message on the connection itself, and sets the ID from the first that matches. */
+/*
+ * Identifies a peer's broker by the rules that need no message on the connection itself. The first match sets the ID.
+ * `name` is the TLS server name, or NULL. In a key, NULL stands for any host and 0 for any port.
+ */
 static void look_up(const struct kafka_model *model, const struct kafka_broker_peer *peer, const char *name,
                     struct kafka_broker *broker)
 {

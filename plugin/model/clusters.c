@@ -106,6 +106,7 @@ void kafka_clusters_update(struct kafka_model *model, const char *cluster_id, wm
             unlink_all(listing, previous);
         }
     }
+    /* Link the brokers of this response in a ring, so that a later response finds them all through any one. */
     for (unsigned i = 0; i < current->len; i++) {
         struct kafka_listing *listing = current->pdata[i];
         listing->next = current->pdata[(i + 1) % current->len];

@@ -41,6 +41,10 @@ static struct kafka_partition *intern_partition(const struct collector *collecto
                                   &(struct kafka_partition_ref){collector->topic, (int32_t)leaf->integer});
 }
 
+/*
+ * Starts the item for a partition, with its values unknown (-1). Beyond MAX_ITEMS, notes where the overflow began and
+ * directs the partition's fields to a scratch item.
+ */
 static void add_item(struct collector *collector, const struct kafka_leaf *leaf)
 {
     struct kafka_contents *contents = collector->contents;

@@ -146,6 +146,10 @@ static bool is_current(const struct kafka_dns_query *query)
     return query != NULL && query->lookups->resolved[query->is_ipv6] == query;
 }
 
+/*
+ * Stores a response in its query, and indexes the query by each address, so that a connection can be traced to the
+ * name. The query that had the address before is kept as `rival` if it is still current.
+ */
 static void set_answer(const struct kafka_dns *dns, struct kafka_dns_query *query,
                        const struct kafka_dns_datagram *datagram)
 {
@@ -189,7 +193,10 @@ const struct kafka_hostname *kafka_hostname_of(const struct kafka_dns *dns, cons
     return port != NULL ? find_name(dns, text, (size_t)(port - text)) : NULL;
 }
 
-/* Returns the longest broker name with which the question starts, unless the host is searching for a shorter one. */
+/*
+ * Returns the longest broker name with which the question starts, since a resolver may append a search domain; or NULL.
+ * Stops at a name whose lookup has just failed, because the host is then searching for that one.
+ */
 static const struct kafka_hostname *match_name(const struct kafka_dns *dns, struct kafka_endpoint host,
                                                const struct kafka_dns_question *question,
                                                const struct kafka_frame_time *now)
@@ -242,7 +249,10 @@ static bool is_retry(const struct kafka_dns_query *pending, const struct kafka_d
     return !is_recent(&pending->last_sent, &datagram->at, min_interval);
 }
 
-/* Returns false if the message is not about a broker name that is known so far. */
+/*
+ * Records a DNS message as a new query, a retry or a response. Returns false if it is not about a broker name that is
+ * known so far.
+ */
 static bool track_message(struct kafka_dns *dns, const struct kafka_dns_datagram *datagram,
                           const struct kafka_dns_question *question)
 {
@@ -362,6 +372,10 @@ void kafka_hostnames_list(const struct kafka_dns *dns, wmem_array_t *names, cons
     }
 }
 
+/*
+ * Returns the current query in which the key's host resolved `name` to the key's address, or NULL. If `name` is NULL,
+ * the address must belong to only one name.
+ */
 static const struct kafka_dns_query *find_answer(const struct kafka_dns *dns, struct key key,
                                                  const struct kafka_hostname *name)
 {

@@ -141,7 +141,10 @@ struct kafka_start *kafka_start_ensure(struct kafka_model *model, const struct k
     return ensure_position(model, client, partition, sizeof(struct kafka_start));
 }
 
-/* `part` may be NULL. A commit from before `first_frame` is ignored. */
+/*
+ * Merges a group's progress under one form (topic name or ID) of a partition into `sum`: the latest commit, the current
+ * owner and the share group's counts. `part` may be NULL. A commit from before `first_frame` is ignored.
+ */
 static void add(struct kafka_progress *sum, const struct kafka_progress *part, uint32_t first_frame)
 {
     if (part == NULL) {

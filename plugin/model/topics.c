@@ -230,6 +230,7 @@ static bool may_share_cluster(const struct kafka_topic *one, const struct kafka_
     return one->link->cluster == NULL || other->link->cluster == NULL || one->link->cluster == other->link->cluster;
 }
 
+/* Returns a topic name, followed by its newest ID in each cluster. Older IDs there are from before it was recreated. */
 static struct kafka_topic_forms forms_of_name(const struct kafka_topic *name)
 {
     struct kafka_topic_forms forms = {1, {name}};

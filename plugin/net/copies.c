@@ -94,7 +94,10 @@ struct kafka_tcp_flow *kafka_tcp_original(const struct kafka_tcp_flow *leg)
     return flow;
 }
 
-/* Returns whether two legs of one flow belong to the client. Either leg may show it. */
+/*
+ * Returns whether two captured legs of one flow were sent by the client. Either leg may show it. Without evidence, the
+ * side with the higher port is the client.
+ */
 static bool is_client(const struct kafka_tcp_flow *one, const struct kafka_tcp_flow *other)
 {
     int score = kafka_tcp_client_score(one) + kafka_tcp_client_score(other);

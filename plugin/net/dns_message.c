@@ -56,6 +56,7 @@ struct kafka_dns_answer kafka_dns_read_answer(const uint8_t *bytes, size_t size,
     struct ares_addrttl ipv4[KAFKA_DNS_MAX_ADDRESSES];
     struct ares_addr6ttl ipv6[KAFKA_DNS_MAX_ADDRESSES];
     struct kafka_dns_answer answer = {0};
+    /* The header has the flags at byte 2, the answer count at 6, and the counts of the later sections at 8 and 10. */
     uint16_t flags = kafka_load16(bytes + 2);
     int length = (int)MIN(size, KAFKA_DNS_MAX_SIZE);
     int count = KAFKA_DNS_MAX_ADDRESSES;

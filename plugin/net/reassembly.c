@@ -195,7 +195,10 @@ static bool is_final(const struct piece *piece)
     return piece->is_isolated || piece->captured_end < piece->end;
 }
 
-/* Keeps what an earlier run may need of a consumed piece, up to position `end`. */
+/*
+ * Keeps a consumed piece up to position `end`, because the run before the gap may need it once the gap is filled.
+ * Decoded pieces beyond the quota become placeholders without bytes, and adjacent placeholders are merged.
+ */
 static void keep(struct kafka_stream_run *run, struct piece piece, int64_t end)
 {
     struct piece *last = list_item(&run->kept, run->kept.previous);

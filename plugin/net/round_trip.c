@@ -39,6 +39,11 @@ struct kafka_round_trip kafka_round_trip_sum(struct kafka_round_trip one, struct
                                                                     : KAFKA_ROUND_TRIP_UPPER_BOUND};
 }
 
+/*
+ * Records an ACK's delay in nanoseconds as a sample of the round trip. Unless `is_immediate`, the receiver may have
+ * held the ACK, so it is only an upper bound. An ACK well before its data shows skewed capture times, and disables both
+ * timers.
+ */
 static void add_sample(struct kafka_round_trip_timer *timer, struct kafka_round_trip_timer *peer, int64_t elapsed,
                        bool is_immediate)
 {
@@ -73,6 +78,10 @@ void kafka_round_trip_start(struct kafka_round_trip_timer *timer, const struct k
     }
 }
 
+/*
+ * Returns whether the receiver sent an ACK without delay, so that `elapsed` is a true round trip. After the handshake,
+ * the ACK must have no data. It must also be fast, cover several full segments, or end a series of empty ACKs.
+ */
 static bool is_immediate_ack(const struct kafka_round_trip_timer *timer, const struct kafka_round_trip_ack *ack,
                              int64_t elapsed)
 {

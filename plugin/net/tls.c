@@ -164,6 +164,10 @@ static bool is_hello(const struct kafka_tcp_flow *flow)
     return !tls->has_changed_cipher || (kafka_load32(body) & 0xffffff) == length - 4;
 }
 
+/*
+ * Updates the handshake state from the start of the record in `flow->tls.head`: an alert, a hello or encrypted data.
+ * For a Client Hello, prepares to collect the rest of the record, which has the server name.
+ */
 static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_time *now)
 {
     struct kafka_tls_flow *tls = &flow->tls;
@@ -175,12 +179,14 @@ static void track_record(struct kafka_tcp_flow *flow, const struct kafka_frame_t
         track_alert(tls, now);
         return;
     }
+    /* An alert ends the connection only if no other kind of record follows it. */
     tls->alert.frame = 0;
     if (is_hello(flow)) {
         if (!tls->has_hello && body[0] == KAFKA_TLS_CLIENT_HELLO && length > 4) {
             tls->hello = wmem_new0(flow->tcp->all->scope, struct kafka_tls_hello);
             tls->hello->missing.start = tls->next + tls->head.size;
             tls->hello->missing.end = tls->next + KAFKA_TLS_HEADER_SIZE + length;
+            /* A handshake message starts with a 1-byte type and a 3-byte length. */
             tls->hello->length = kafka_load32(body) & 0xffffff;
         }
         tls->has_hello = true;
@@ -349,7 +355,10 @@ static bool is_intact(const struct kafka_tcp_flow *flow)
     return !flow->tls.has_skipped && kafka_tcp_is_complete(flow);
 }
 
-/* Completes `failure` for a connection that closed before it was known to be established. False if it did not fail. */
+/*
+ * Completes `failure` for a TLS connection that closed before it was known to be established. Returns false if the
+ * close does not show a failed handshake. Frame 0 means not captured; a negative alert code means not decrypted.
+ */
 static bool classify_close(struct kafka_tls_failure *failure)
 {
     const struct kafka_tcp_flow *client = failure->client;

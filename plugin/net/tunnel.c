@@ -40,12 +40,14 @@ static gboolean ends_equal(const void *one, const void *other)
     return kafka_endpoints_equal(&a->ends[0], &b->ends[0]) && kafka_endpoints_equal(&a->ends[1], &b->ends[1]);
 }
 
+/* Records the inner TCP flow of a VXLAN packet if it looks like Kafka, so that an undecoded tunnel can be reported. */
 void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const uint8_t *bytes, size_t size)
 {
     if (size < IP_OFFSET + 20 || (bytes[0] & VNI_FLAG) == 0) {
         return;
     }
     const uint8_t *ip = bytes + IP_OFFSET;
+    /* Check the EtherType, the IP version (for IPv4, without options) and the protocol (6 is TCP). */
     bool is_v4 = kafka_load16(ip - 2) == 0x0800 && ip[0] == 0x45 && ip[9] == 6;
     bool is_v6 = kafka_load16(ip - 2) == 0x86dd && ip[0] >> 4 == 6 && ip[6] == 6;
     size_t tcp = IP_OFFSET + (is_v4 ? 20 : 40);
@@ -53,8 +55,10 @@ void kafka_tunnel_track(struct kafka_tcp_connections *all, uint16_t port, const 
         return;
     }
     struct tunneled flow = {.port = port};
+    /* The high nibble of byte 12 is the length of the TCP header in 4-byte words. */
     size_t payload = MIN(tcp + (size_t)(bytes[tcp + 12] >> 4) * 4, size);
     bool is_kafka = kafka_starts_with_request(bytes + payload, size - payload);
+    /* The source and destination addresses end the IP header, and the two ports start the TCP header. */
     for (size_t i = 0; i < G_N_ELEMENTS(flow.ends); i++) {
         struct kafka_endpoint *end = &flow.ends[i];
         *end = (struct kafka_endpoint){.length = is_v4 ? 4 : 16, .port = kafka_load16(bytes + tcp + 2 * i)};

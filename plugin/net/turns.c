@@ -28,6 +28,7 @@ static void add_current(struct kafka_turns *turns, wmem_allocator_t *scope, cons
     }
 }
 
+/* Adds the segment at stream offset `start` to the flow's current turn, or to a new one if the peer has replied. */
 static void track_opening(struct kafka_tcp_flow *flow, int64_t start)
 {
     wmem_allocator_t *scope = flow->tcp->all->scope;

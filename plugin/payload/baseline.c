@@ -102,6 +102,10 @@ bool kafka_baseline_is_binary(const struct kafka_payload_baseline *baseline)
     return baseline != NULL && baseline->binary >= CONVINCING_RUN && 2 * baseline->binary > baseline->count;
 }
 
+/*
+ * Detects a poison pill by comparing a record with its topic's baseline (what is normal there): it lacks the usual
+ * schema ID framing, or has an unknown ID although other records were decoded.
+ */
 enum kafka_payload_problem kafka_baseline_classify(const struct kafka_payload_baseline *baseline,
                                                    enum kafka_payload_shape shape)
 {

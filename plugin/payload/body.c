@@ -55,6 +55,9 @@ bool kafka_payload_decompress(const struct kafka_payload_input *input, struct ka
     return is_complete;
 }
 
+/*
+ * Replaces the payload's body with its zlib-decompressed bytes, allocated in `input->scope`. Returns false on failure.
+ */
 static bool decompress(const struct kafka_payload_input *input, struct kafka_payload *payload)
 {
     struct kafka_buffer buffer = {0};

@@ -40,6 +40,10 @@ static bool append_block(const struct kafka_payload_input *input, struct kafka_p
     return is_valid;
 }
 
+/*
+ * Makes the concatenated, decompressed blocks of an Avro container file the payload's body, and counts their values. A
+ * single uncompressed block is used in place. Returns false on failure.
+ */
 static bool read_blocks(const struct kafka_payload_input *input, struct kafka_payload *payload,
                         struct kafka_avro_container *container)
 {

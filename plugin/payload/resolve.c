@@ -118,7 +118,10 @@ static bool decode_alike(const struct kafka_payload_input *input, struct kafka_p
     return is_alike;
 }
 
-/* Uses the definition of an ID that fits best. */
+/*
+ * Decodes the payload with each conflicting definition of its schema ID, and keeps the decodable result with the fewest
+ * unknown fields. Marks it as a guess if the definitions disagree or the schema is uncertain.
+ */
 static void apply_definitions(const struct kafka_payload_input *input, struct kafka_payload *payload,
                               const struct kafka_payload_schema *schema)
 {
@@ -203,7 +206,10 @@ static bool is_internal(const struct kafka_payload_input *input)
     return topic != NULL && kafka_record_topic_find((const char *)topic->ref.bytes, topic->ref.length) != NULL;
 }
 
-/* Returns whether the framing is plausible. Numbers and other binary data often begin with a zero byte too. */
+/*
+ * Returns whether the payload's prefix really is a schema ID. Numbers and other binary data often begin with a zero
+ * byte too. `baseline` describes what is normal for the topic.
+ */
 static bool is_credible(const struct kafka_payload_input *input, const struct kafka_payload *payload,
                         const struct kafka_payload_baseline *baseline)
 {

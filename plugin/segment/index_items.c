@@ -27,6 +27,7 @@ static const char *explain_bad_offset(const struct kafka_pseudo_header *header, 
     return "but this batch does not contain that offset";
 }
 
+/* Shows an entry of the segment's .index file, with an expert info if it contradicts the segment. */
 static void show_offset_index(struct kafka_show *show, const struct kafka_pseudo_header *header,
                               const struct kafka_index_entry *entry)
 {

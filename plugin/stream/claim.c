@@ -81,6 +81,7 @@ static bool may_be_early_response(const struct kafka_call *call)
     int32_t length;
     enum kafka_match match = kafka_probe_length(call, 0, &length);
 
+    /* A first byte of zero means a length below 16 MiB. */
     if (!kafka_lacks_requests(call) || call->data[0] != 0) {
         return false;
     }

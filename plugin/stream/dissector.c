@@ -83,6 +83,10 @@ static struct kafka_call new_call(tvbuff_t *tvb, packet_info *pinfo, proto_tree 
     };
 }
 
+/*
+ * Dissects the bytes of one call. `tcp` is NULL if they have no sequence numbers, as over TLS. Returns their length, or
+ * 0 to reject them as not Kafka.
+ */
 static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const struct tcpinfo *tcp)
 {
     struct kafka_call call = new_call(tvb, pinfo, tree);

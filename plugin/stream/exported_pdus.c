@@ -87,7 +87,10 @@ static exp_pdu_data_t *new_packet(packet_info *pinfo, const char *dissector, tvb
     return packet;
 }
 
-/* Appends the packets of a message to an array of exp_pdu_data_t. `info` describes its first byte. */
+/*
+ * Splits a message into packets small enough to export, and appends them to an array of exp_pdu_data_t. `info`
+ * describes its first byte. With `is_layer_4` they are TCP segments; at layer 7 they share one sequence number.
+ */
 static void add_packets(wmem_array_t *packets, packet_info *pinfo, bool is_layer_4, tvbuff_t *message,
                         struct tcpinfo info)
 {

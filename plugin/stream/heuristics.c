@@ -170,7 +170,10 @@ bool kafka_heuristics_select(tvbuff_t *tvb, packet_info *pinfo, bool is_unread)
     return false;
 }
 
-/* Returns whether another half or leg of the connection shows that a broker sends this flow. */
+/*
+ * Returns whether a Kafka broker behind address translation (NAT) sends this flow. The evidence is a Kafka message or a
+ * configured Kafka port on either side of the translation.
+ */
 static bool is_translated_broker(const struct kafka_tcp_flow *server)
 {
     const struct kafka_tcp *tcp = server->tcp;

@@ -80,7 +80,10 @@ static char *build_transaction_filter(packet_info *pinfo)
     return build_string_filter("kafka.transaction.id", (const uint8_t *)id, strlen(id));
 }
 
-/* The producer ID comes from a record batch or from a transactional request other than InitProducerId. */
+/*
+ * Returns a display filter for the packet's producer ID, or NULL if it has none. The ID comes from a record batch or
+ * from a transactional request other than InitProducerId.
+ */
 static char *build_producer_filter(packet_info *pinfo)
 {
     const struct kafka_pdu *pdu = kafka_frame_pdu(pinfo, 0);

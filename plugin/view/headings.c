@@ -47,6 +47,7 @@ static const char *format_uuid(const struct kafka_show *show, const struct kafka
     return text;
 }
 
+/* Formats the length of the array in `leaf` as "3 Topics", or as "Topics (3)" if its label has no singular form. */
 static const char *format_count(const struct kafka_show *show, const struct kafka_leaf *leaf)
 {
     const struct kafka_field *field = leaf->field;

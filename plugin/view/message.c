@@ -195,6 +195,10 @@ static void show_truncated_string(struct tree_builder *builder, const struct kaf
     append_to_node(builder, leaf, text);
 }
 
+/*
+ * Adds a string under its own field and its other filter names (alias and short name), and to the label of the
+ * enclosing subtree. `length` and `value` are the leaf's length and value, clamped to the captured bytes.
+ */
 static void show_string(struct tree_builder *builder, const struct kafka_leaf *leaf, size_t length,
                         struct kafka_span value)
 {
@@ -328,6 +332,10 @@ static void add_uuid_text(const struct kafka_show *show, proto_tree *tree, const
     proto_item_set_hidden(item);
 }
 
+/*
+ * Adds a UUID and its text form. Also labels the enclosing subtree with the topic name that the UUID resolves to, or
+ * else with the UUID if nothing else identifies the subtree.
+ */
 static void show_uuid(struct tree_builder *builder, const struct kafka_leaf *leaf)
 {
     struct kafka_show *show = builder->show;

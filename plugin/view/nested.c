@@ -147,6 +147,10 @@ static bool contributes_to_info(const struct kafka_show *show)
     return show->summary != NULL && show->decoded.message == kafka_apis[KAFKA_API_SYNC_GROUP].response;
 }
 
+/*
+ * Decodes and shows the structure of type `kind` that a bytes field contains, such as a member's assignment. Reports a
+ * malformed one, and shows nothing if its format is unknown.
+ */
 static void show_message(const struct container *container, enum kafka_nested_kind kind)
 {
     const struct kafka_cursor *bytes = &container->bytes;

@@ -179,6 +179,10 @@ static int compare_ngrams(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
+/*
+ * Builds a sorted array of the 8-byte substrings (n-grams) of the request's secrets, or else of the SASL secret. It
+ * lets a binary search find the parts of a secret that a response repeats.
+ */
 static void build_ngram_index(struct search *search)
 {
     const struct kafka_authentication *authentication = search->authentication;
@@ -265,6 +269,10 @@ static bool may_have_unknown_secret(const struct kafka_authentication *authentic
     return !authentication->is_secret_exact && !is_harmless(authentication);
 }
 
+/*
+ * Masks the client's SASL secret wherever the search range repeats it. If the secret may be unknown, as when
+ * `authentication` is NULL, masks every word that is long enough to be a token.
+ */
 static void mask_token(struct search *search, const struct kafka_authentication *authentication)
 {
     if (authentication == NULL || may_have_unknown_secret(authentication, search->pinfo->num)) {

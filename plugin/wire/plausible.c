@@ -135,7 +135,10 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
     }
 }
 
-/* Unknown tags are legal, but a high tag number more likely indicates a false match. */
+/*
+ * Notes an unknown tagged field. These are legal, but a high tag number fails the plausibility check, because it more
+ * likely indicates a false match.
+ */
 static void on_tag_begin(void *context, const struct kafka_tag *tag)
 {
     struct plausibility *walk = context;

@@ -30,7 +30,10 @@ static size_t line_length(const uint8_t *data, size_t length)
     return 0;
 }
 
-/* The high nibble is the address family, and the low nibble is the transport (1 for TCP). */
+/*
+ * Returns the size of an address in a PROXY v2 header, or 0 unless it is TCP over IP. The high nibble of `family` is
+ * the address family, and the low nibble is the transport (1 for TCP).
+ */
 static size_t address_length_of(uint8_t family)
 {
     switch (family) {

@@ -39,6 +39,7 @@ const struct kafka_field *kafka_sibling_topic_name_field(const struct kafka_stru
     return NULL;
 }
 
+/* Returns whether the struct, or one nested in it, has both a topic ID and a topic name in this version. */
 static bool struct_has_mappings(const struct kafka_struct *layout, int16_t version, unsigned depth)
 {
     bool has_id = false;
@@ -172,6 +173,7 @@ void kafka_find_topic_names(const struct kafka_body *body, kafka_topic_mapping_c
     emit_mapping(&search);
 }
 
+/* Returns the value of a digit of URL-safe base64, in which Kafka prints UUIDs, or -1 for any other character. */
 static int base64_value(char c)
 {
     if (c >= 'A' && c <= 'Z') {

@@ -181,6 +181,10 @@ static inline bool has_tags(const struct walk *walk, const struct kafka_field *o
 
 enum length_encoding { LENGTH_COMPACT, LENGTH_UVARINT, LENGTH_INT16, LENGTH_INT32 };
 
+/*
+ * Returns how the length of a field is encoded: the element count if `is_array`, else the size of its string or bytes.
+ * A deviation is an encoding mistake that the walk assumes the sender made.
+ */
 static inline enum length_encoding length_encoding_of(const struct walk *walk, const struct kafka_field *field,
                                                       bool is_array)
 {

@@ -24,7 +24,11 @@
 /* Up to this age, it even overrides what other connections have shown about the address. */
 #define FRESH_AGE (1000 * KAFKA_MILLISECOND)
 
-/* Adds the broker that was named at `named` as evidence, unless the request is too far from that time. */
+/*
+ * Records that the connection leads to `node`, which was named as leader or coordinator at time `named`, unless the
+ * request is too far from that time. After FRESH_AGE, a contradiction is recorded as a conflict (-1), unless the known
+ * ID came from the TLS server name, the port or DNS.
+ */
 static void add_evidence(const struct kafka_decoded *response, enum kafka_broker_rule rule, struct kafka_broker_id node,
                          const nstime_t *named)
 {
@@ -49,7 +53,10 @@ static const char *find_cluster(const struct kafka_decoded *response)
     return cluster != NULL ? cluster : response->sender->client->cluster;
 }
 
-/* Returns the latest leadership of a partition in the connection's cluster, or NULL if that is ambiguous. */
+/*
+ * Returns the latest leadership of a partition in the connection's cluster, or NULL if that is ambiguous. Each form of
+ * the partition (by topic name or ID) has two candidates: `leadership`, and `elsewhere` for another cluster.
+ */
 static const struct kafka_leadership *find_leadership(const struct kafka_decoded *response,
                                                       const struct kafka_partition *partition)
 {
@@ -101,7 +108,10 @@ static bool is_reconfirmed(const struct kafka_leadership *known, uint32_t checke
     return checked_frame == 0 || known->leader_frame < checked_frame;
 }
 
-/* Only the first success after each report of a leader counts, because that is when the report is freshest. */
+/*
+ * Identifies the connection's broker as the leader of the partitions that it served without error, unless a stronger
+ * (lower) rule has. Only the first success after each report of a leader counts, when the report is freshest.
+ */
 static void track_leader(const struct kafka_decoded *response, enum kafka_broker_rule rule)
 {
     struct kafka_broker_peer *peer = &response->connection->broker;

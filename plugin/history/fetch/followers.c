@@ -94,6 +94,7 @@ static const struct position *find_position_after(const struct kafka_follower *f
 {
     const struct position *found = NULL;
 
+    /* `positions` is a ring buffer. Search it from the newest entry to the oldest. */
     for (uint32_t i = 1; i <= MAX_POSITIONS && i <= follower->count; i++) {
         const struct position *position = &follower->positions[(follower->count - i) % MAX_POSITIONS];
         if (position->offset <= offset) {

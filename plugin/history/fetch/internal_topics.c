@@ -75,6 +75,10 @@ static bool is_tracked_field(const struct kafka_field *field)
            (field->meaning == KAFKA_MEANING_BROKER_ID && strcmp(field->name, "Leader") == 0);
 }
 
+/*
+ * Collects what a record of an internal topic changes: a transaction's state, or a partition's leader and ISR.
+ * `leaf->index` is negative unless the leaf is an array element.
+ */
 static void on_change_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct change *change = context;
@@ -127,7 +131,10 @@ static char *make_offset_key(wmem_allocator_t *scope, const char *key, int64_t o
     return wmem_strdup_printf(scope, "%s %" PRId64, key, offset);
 }
 
-/* Adds a record to its partition's range and returns the range, or NULL if the log is already past its offset. */
+/*
+ * Adds a record to its partition's range of consecutive offsets, which restarts after a gap. Returns the range, or NULL
+ * if it is already past the record's offset.
+ */
 static const struct log_range *extend_range(struct kafka_internal_log *log, const struct kafka_logged_record *record)
 {
     char *name = wmem_strdup_printf(NULL, "%s %d", record->topic->name, record->partition);

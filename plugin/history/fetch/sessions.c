@@ -340,6 +340,10 @@ static struct kafka_session *continue_session(struct kafka_connection_sessions *
     return session;
 }
 
+/*
+ * Applies a request to the fetch or share session that it opens, continues or closes, and returns a snapshot of the
+ * result. A skipped epoch or a truncated request leaves the session's partition list incomplete.
+ */
 static struct kafka_session_snapshot *update_session(struct kafka_connection_sessions *connection,
                                                      const struct request *request)
 {

@@ -218,7 +218,10 @@ static void on_record(void *context, const struct kafka_data_record *record)
     }
 }
 
-/* Coordinators do not compress by default, so at most one batch of an ordinary topic is read, and none decompressed. */
+/*
+ * Infers from a batch's records whether a topic ID without a known name is an internal topic. Coordinators do not
+ * compress by default, so at most one batch of an ordinary topic is read, and none decompressed.
+ */
 static void match_contents(const struct kafka_decoded *message, struct node *node,
                            const struct kafka_record_set_entry *entry)
 {
@@ -263,6 +266,10 @@ void kafka_topic_inference_track_entry(const struct kafka_decoded *message, cons
     }
 }
 
+/*
+ * Links topic names to IDs by comparing a commit with the offsets that the client fetched from the same partition
+ * index. A commit within a range suggests the same topic, more so if it advances. One beyond it contradicts that.
+ */
 static void match_commit(const struct kafka_decoded *message, const struct kafka_item *commit)
 {
     const struct consumer_key key = {kafka_client_if_distinct(message->sender->client), commit->partition->index};

@@ -138,7 +138,7 @@ static void reject_all(const struct walk_context *ctx)
     }
 }
 
-/* Applies a per-member error to the next event if the member ID or instance ID matches. */
+/* Marks the request's next join or leave as rejected, if the per-member error names its member ID or instance ID. */
 static void reject_next(const struct walk_context *ctx)
 {
     if (ctx->next_event < ctx->count) {

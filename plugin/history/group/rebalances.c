@@ -279,7 +279,10 @@ static void complete_previous(const struct kafka_decoded *message, const struct 
     }
 }
 
-/* A heartbeat response omits an unchanged assignment. */
+/*
+ * Copies the member's previous assignment to `now`, because a heartbeat response omits an unchanged one. A large
+ * assignment is copied at most MAX_CARRIED times in a row, to keep the output linear.
+ */
 static void carry_assignment(struct kafka_member *member, struct kafka_membership *now)
 {
     if (now->assignment != NULL) {
@@ -439,6 +442,7 @@ static void track_acceptance(const struct kafka_decoded *message, struct kafka_m
     }
 }
 
+/* Updates a member if the error in a response announces a rebalance or shows that the member was evicted. */
 static void track_rejection(const struct kafka_decoded *message, struct kafka_member *member, int16_t error)
 {
     if (error == KAFKA_ERROR_REBALANCE_IN_PROGRESS) {
@@ -480,6 +484,10 @@ static bool has_left_since(const struct kafka_decoded *response, const struct ka
            response->info.api_key != KAFKA_API_SYNC_GROUP && kafka_exchange_state(response)->member_event == NULL;
 }
 
+/*
+ * Updates a member from a JoinGroup, SyncGroup or heartbeat request, or from an accepted response. A temporary member
+ * stands in if the member is unknown, so that the group is still updated.
+ */
 static void track_member(const struct kafka_decoded *message)
 {
     struct kafka_history *history = message->history;

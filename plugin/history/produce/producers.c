@@ -80,7 +80,10 @@ static enum kafka_sequence_status compare_sequence(int32_t actual, int32_t expec
     return actual > expected ? KAFKA_PRODUCER_GAP : KAFKA_PRODUCER_OUT_OF_ORDER;
 }
 
-/* Checks a batch that later ones have overtaken against its neighbors in the stream. Returns the preceding one. */
+/*
+ * Checks the sequence of a batch that was captured after later ones against the batch sent before it, and returns that
+ * one (zeroed if none). Also reevaluates a sequence gap at the batch sent after it, which this one may fill.
+ */
 static struct kafka_producer_batch insert_batch(struct producer_entry *entry, const struct kafka_producer_batch *batch,
                                                 struct kafka_sequence_result *result)
 {

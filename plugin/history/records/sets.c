@@ -105,6 +105,10 @@ static void find_aborted_ranges(struct description *ctx)
     g_hash_table_destroy(aborting);
 }
 
+/*
+ * Sets a fetched record set's fetch offset (-1 if unknown), lag, aborted ranges, and whether a follower reads it.
+ * `field_offset` is the position of the records field in the message, which is the key of the tracked state.
+ */
 static void describe_fetch(const struct kafka_decoded *message, struct description *ctx, size_t field_offset)
 {
     const struct kafka_exchange_state *state = message->exchange != NULL ? message->exchange->state : NULL;

@@ -15,7 +15,10 @@
 /* Segments of a flow to check for a Kafka request. A client in mid-request usually begins another by then. */
 #define MAX_PROBED_SEGMENTS 8
 
-/* Looks for a TLS record at the start of a segment, where every write by the application puts one. */
+/*
+ * Notes whether the connection carries a TLS handshake or TLS data, and counts how often the sender of data changes.
+ * Checks only the start of the segment (stream offset `start`), where every write by the application puts a record.
+ */
 static void track_tls(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
 {
     struct kafka_tcp *tcp = flow->tcp;

@@ -143,6 +143,10 @@ static void check_origin(struct kafka_tcp_flow *flow, const struct kafka_tcp_seg
     }
 }
 
+/*
+ * Updates the flow from the sequence range of a segment: its SYN, any gap before it, its payload and its FIN. Offsets
+ * count payload bytes, so the SYN is at -1. An event with frame 0 has not been captured.
+ */
 static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
     bool is_syn = (segment->flags & KAFKA_TCP_SYN) != 0;
@@ -160,10 +164,12 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
         flow->sent.start = MAX(start, flow->acknowledged);
         flow->reached = start;
     }
+    /* All earlier data is acknowledged, so the wait for an ACK starts with this segment. */
     if (flow->acknowledged >= flow->sent.end && flow->fin.frame == 0) {
         flow->delivery.progress = segment->at;
     }
     flow->segment_end = start + segment->length;
+    /* The segment opens a gap. Keep the time of the oldest unfilled gap, and the TCP timestamp of the latest. */
     if (start > flow->reached) {
         bool has_gap = kafka_tcp_lacks(flow, (struct kafka_tcp_span){flow->acknowledged, flow->reached});
         if (!has_gap) {

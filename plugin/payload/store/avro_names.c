@@ -12,6 +12,10 @@ static char *make_key(const char *name, const char *space)
                                                        : g_strdup_printf(KAFKA_AVRO_TYPE_KEY "%.256s.%s", space, name);
 }
 
+/*
+ * Returns the schema store's key for the named Avro type that `type` defines, or NULL if it has no name. `space` is the
+ * enclosing namespace. The caller frees the key.
+ */
 static char *make_definition_key(const json_t *type, const char *space)
 {
     const char *name = json_string_value(json_object_get(type, "name"));

@@ -102,6 +102,10 @@ static bool include_fallback(struct closure *closure, const char *key)
     return true;
 }
 
+/*
+ * Adds every schema that the closure's definitions refer to, directly or not: the list grows during the loop. An
+ * unknown reference only sets `closure->missing`. Returns false for a conflict or an exceeded limit.
+ */
 static bool include_references(struct closure *closure)
 {
     unsigned total = 0;
@@ -113,6 +117,7 @@ static bool include_references(struct closure *closure)
             return fail_by_limit(closure, "too many references");
         }
         for (unsigned j = 0; j < definition->reference_count; j++) {
+            /* Each reference is a pair of keys. The second is tried if the first is unknown. */
             const char *key = definition->references[2 * (size_t)j];
             const char *fallback = definition->references[2 * (size_t)j + 1];
             if (!spend(closure, 1 + (strlen(key) + strlen(fallback)) / KAFKA_BYTES_PER_UNIT)) {

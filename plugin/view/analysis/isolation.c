@@ -62,6 +62,10 @@ static void show_unlisted_abort(struct kafka_show *show, proto_item *item, size_
     }
 }
 
+/*
+ * In a Fetch response to a read_committed consumer, reports an open transaction that blocks the partition, and aborted
+ * transactions that the response fails to list.
+ */
 void kafka_isolation_show_records(struct kafka_show *show, proto_tree *tree, proto_item *item,
                                   const struct kafka_leaf *leaf)
 {

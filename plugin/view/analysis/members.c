@@ -59,7 +59,10 @@ static const char *reason_of(const struct kafka_show *show, const struct kafka_m
     return reason != NULL ? wmem_strdup_printf(show->pinfo->pool, " (%s)", reason) : "";
 }
 
-/* A leave request may have no response, because clients can close the connection right after sending it. */
+/*
+ * Returns the verb phrase for a member's join or leave. It is "left" only once the response has been seen, which may
+ * never come: clients can close the connection right after the request.
+ */
 static const char *action_of(const struct kafka_show *show, const struct kafka_member_event *event)
 {
     bool has_response = event->response_frame != 0 && event->response_frame <= show->pinfo->num;
@@ -82,6 +85,7 @@ static const char *format_time_since_delivery(const struct kafka_show *show, con
     return wmem_strdup_printf(show->pinfo->pool, ", %.1f s after its last records", nstime_to_sec(&elapsed));
 }
 
+/* Returns a sentence that explains UNKNOWN_MEMBER_ID by the member's earlier departure from the group, `event`. */
 static const char *explain_leave(const struct kafka_show *show, const struct kafka_member_event *event)
 {
     nstime_t elapsed;

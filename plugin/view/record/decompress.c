@@ -68,6 +68,10 @@ static void report_corruption(packet_info *pinfo, proto_item *item, enum kafka_c
                             detail);
 }
 
+/*
+ * Adds expert infos for the error and the notes of a decompression. `limit` is the output limit that applied, and
+ * `is_truncated` means that the capture lacks the end of the compressed data.
+ */
 static void report_result(const struct kafka_records_view *view, proto_item *item, enum kafka_codec codec,
                           const struct kafka_decompress_result *result, size_t limit, bool is_truncated)
 {

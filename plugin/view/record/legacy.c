@@ -226,6 +226,7 @@ static bool has_forbidden_magic(const struct kafka_records_view *view, const str
     return record->magic < view->rules->min_magic || record->magic > view->rules->max_magic;
 }
 
+/* Adds expert infos for a legacy record that is malformed or truncated, or whose magic the API version forbids. */
 static void check_record(const struct kafka_records_view *view, const struct kafka_legacy_record *record,
                          proto_item *item)
 {
@@ -427,6 +428,7 @@ void kafka_show_legacy_record(const struct kafka_records_view *outer, const stru
     struct kafka_records_view view = *outer;
     struct record_ref ref = {record, NULL};
     view.log_offset = outer->assigned_offset >= 0 ? outer->assigned_offset : record->offset;
+    /* `parts` counts the fields that could be read, so exceeding a field's index means that it is present. */
     bool has_value = record->parts > KAFKA_LEGACY_VALUE_LENGTH;
     bool is_wrapper =
         record->parts > KAFKA_LEGACY_ATTRIBUTES && kafka_attributes_codec(record->attributes) != KAFKA_CODEC_NONE;

@@ -74,6 +74,10 @@ static bool may_differ(const struct kafka_entries *entries)
     return kafka_record_status(entries->set, entry->batch.base_offset).status != KAFKA_STATUS_DELIVERED;
 }
 
+/*
+ * Appends how many records of the set the consumer skips, by reason, such as ", 3 aborted". The counts are lower bounds
+ * ("at least") if an entry could not be read.
+ */
 static void append_counts(struct kafka_text *text, packet_info *pinfo, const struct kafka_record_set *set)
 {
     static const char *const labels[KAFKA_STATUS_COUNT] = {

@@ -253,6 +253,10 @@ static void append_uuid(struct kafka_text *line, const struct kafka_field *field
     }
 }
 
+/*
+ * Appends the value of a template placeholder. An array (`count` >= 0) of UUIDs or structures appears as its length,
+ * and any other as a list. A number whose previous value is known appears as "old → new".
+ */
 static void append_value(const struct formatter *formatter, const struct slot *slot)
 {
     struct kafka_text *line = formatter->line;
@@ -301,7 +305,9 @@ static const char *expand_until(struct formatter *formatter, const char *text, c
     return text;
 }
 
-/* Returns whether all fields named before the next ']' were found. */
+/*
+ * Returns whether the record has a value for each {Field} of a template's optional [section]. `text` follows the '['.
+ */
 static bool has_all_fields(struct formatter *formatter, const char *text)
 {
     for (; *text != ']'; text++) {

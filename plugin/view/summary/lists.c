@@ -86,6 +86,10 @@ static bool should_show_count(const struct kafka_summary *summary, const struct 
     return field->meaning == KAFKA_MEANING_ACTION || !has_named_elements(field);
 }
 
+/*
+ * Sets how much detail the Info column gives for the array's elements. For a top-level array (`depth` 0), also ends the
+ * previous topic and may append an introduction such as ", all topics", ", revoked" or a count.
+ */
 void kafka_summary_on_array(struct kafka_summary *summary, const struct kafka_field *field, int32_t count,
                             unsigned depth, int16_t version)
 {

@@ -371,6 +371,7 @@ void kafka_summary_on_list_offsets_timestamp(struct kafka_summary *summary, cons
     }
 }
 
+/* Appends ", broker N" or ", follower N" to the Info summary. A negative ID names no broker. */
 void kafka_summary_on_broker(struct kafka_summary *summary, const struct kafka_leaf *leaf, size_t captured _U_,
                              unsigned depth)
 {
@@ -461,6 +462,7 @@ void kafka_summary_on_host(struct kafka_summary *summary, const struct kafka_lea
     }
 }
 
+/* Appends ":port" to the Info summary where it shows addresses: at the top level, for a coordinator or in a list. */
 void kafka_summary_on_port(struct kafka_summary *summary, const struct kafka_leaf *leaf, size_t captured _U_,
                            unsigned depth)
 {

@@ -41,6 +41,10 @@ static const char *error_detail(int status)
     }
 }
 
+/*
+ * Inflates the input, including any concatenated gzip members. Other trailing bytes are only noted. Records an error
+ * and returns false on failure.
+ */
 static bool inflate_all(struct kafka_decompressor *decompressor, struct inflate_state *state)
 {
     struct kafka_buffer *output = decompressor->output;

@@ -115,7 +115,10 @@ static bool feed(struct kafka_decompressor *decompressor, LZ4F_dctx *context, co
     return true;
 }
 
-/* Feeds the frame header to liblz4, correcting a pre-0.10 checksum first. */
+/*
+ * Feeds the frame header to liblz4, and sets `*next` to the number of bytes that it expects next. First corrects the
+ * checksum (the last byte) of Kafka clients before 0.10, which wrongly covers the magic number too.
+ */
 static bool decompress_header(struct kafka_decompressor *decompressor, LZ4F_dctx *context, size_t *next)
 {
     const uint8_t *frame = decompressor->input + decompressor->offset;
@@ -156,6 +159,7 @@ static bool decompress_header(struct kafka_decompressor *decompressor, LZ4F_dctx
     return true;
 }
 
+/* Decompresses one lz4 frame. `next` is the number of bytes that liblz4 expects, and 0 at the end of the frame. */
 static bool decompress_frame(struct kafka_decompressor *decompressor, LZ4F_dctx *context)
 {
     const uint8_t *frame = decompressor->input + decompressor->offset;

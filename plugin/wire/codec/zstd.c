@@ -75,6 +75,7 @@ static bool is_frame(const struct kafka_decompressor *decompressor)
     return magic == ZSTD_MAGICNUMBER || (magic & ZSTD_MAGIC_SKIPPABLE_MASK) == ZSTD_MAGIC_SKIPPABLE_START;
 }
 
+/* Decompresses one zstd frame. `next` is the number of bytes that libzstd expects, and 0 at the end of the frame. */
 static bool decompress_frame(struct kafka_decompressor *decompressor, ZSTD_DStream *stream)
 {
     size_t next = HEADER_PREFIX_SIZE;

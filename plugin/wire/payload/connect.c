@@ -132,7 +132,10 @@ json_t *kafka_connect_from_json_schema(const json_t *schema)
     return result;
 }
 
-/* Returns the size of the unscaled value that it writes to `buffer`, or 0 if the value is not base64 of one. */
+/*
+ * Decodes a Kafka Connect decimal from a base64 string into `buffer`, as its unscaled big-endian integer. Returns the
+ * size, or 0 if the value is not such a string.
+ */
 static size_t unscale_text(const json_t *value, uint8_t *buffer)
 {
     const char *text = json_string_value(value);
@@ -143,6 +146,7 @@ static size_t unscale_text(const json_t *value, uint8_t *buffer)
     if (length == 0 || length % 4 != 0 || length / 4 * 3 > KAFKA_CONNECT_DECIMAL_SIZE) {
         return 0;
     }
+    /* The JSON decoder turns very large numbers into strings, which can look like base64. */
     bool is_quoted_number = length >= MIN_QUOTED_NUMBER && strspn(text, G_CSET_DIGITS "eE+") == length;
     if (is_quoted_number) {
         return 0;

@@ -92,6 +92,10 @@ static bool is_named(const struct kafka_record_header *header, const uint8_t *da
     return header->key.length == strlen(name) && memcmp(data + header->key.offset, name, header->key.length) == 0;
 }
 
+/*
+ * Returns the Confluent or Apicurio schema ID that a record header holds for the key (`is_key`) or the value, or
+ * KAFKA_NO_FRAMING. `prefix_size` is 0, because the payload itself then has no prefix.
+ */
 static struct kafka_framing read_header(const struct kafka_record_header *header, const uint8_t *data, bool is_key)
 {
     const uint8_t *bytes = data + header->value.offset;

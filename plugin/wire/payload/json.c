@@ -77,6 +77,10 @@ struct quoting {
     const char *copied; /* end of the part of the input that is in `text` */
 };
 
+/*
+ * Puts quotes around a JSON number whose digits jansson would not preserve, so that it is parsed as a string. The input
+ * is copied to `quoting->text` up to the end of that number.
+ */
 static void quote_if_inexact(void *context, const char *number, size_t length)
 {
     struct quoting *quoting = context;

@@ -64,6 +64,10 @@ static bool append_short_real(GString *out, double real, bool is_single)
     return false;
 }
 
+/*
+ * Appends a finite, nonnegative number, adding digits until the text parses back to the same value. `is_single` means
+ * that the value is a float rather than a double.
+ */
 static void append_long_real(GString *out, double real, bool is_single)
 {
     char text[G_ASCII_DTOSTR_BUF_SIZE];
@@ -166,7 +170,10 @@ static char year_sign(int64_t year)
     return 0;
 }
 
-/* GDate has a limited range, but the Gregorian calendar repeats every 400 years. */
+/*
+ * Appends the date `days` after 1970-01-01 as YYYY-MM-DD. GDate has a limited range, but the Gregorian calendar repeats
+ * every 400 years, so whole cycles are split off and added to the year.
+ */
 static void append_date(GString *out, int64_t days)
 {
     enum { DAYS_PER_CYCLE = 146097, GDATE_OF_EPOCH = 719163 };

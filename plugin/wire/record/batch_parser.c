@@ -115,6 +115,10 @@ bool kafka_parser_verify_crc(const struct kafka_batch_parser *parser, const stru
     return true;
 }
 
+/*
+ * Returns whether an entry can be read, or why not, judging only by its header. A partial entry was shortened by a
+ * fetch size limit, and a truncated one by the capture.
+ */
 static enum kafka_read_result check_header(const struct kafka_record_set_entry *entry)
 {
     if (entry->status == KAFKA_ITEM_PARTIAL) {
@@ -163,7 +167,10 @@ const char *kafka_parser_explain_check(const struct kafka_record_set_entry *entr
     return check_header(entry) == KAFKA_READ_OK ? "the checksum is wrong" : "the record count is negative";
 }
 
-/* Like kafka_parser_check(), for a record inside a wrapper. It bypasses the cache, because its buffer is reused. */
+/*
+ * Returns whether an entry inside a compressed legacy wrapper is a complete, uncompressed legacy record with a correct
+ * checksum, if that is verified. Bypasses the checksum cache, because the buffer of `data` is reused.
+ */
 static bool is_valid_inner_record(const struct kafka_options *options, const struct kafka_record_set_entry *entry,
                                   const uint8_t *data)
 {

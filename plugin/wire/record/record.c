@@ -222,6 +222,10 @@ static enum kafka_item_status read_record(struct kafka_cursor *cursor, struct ka
     return result;
 }
 
+/*
+ * Adds a record to the batch's statistics, which are later checked against its header. The deltas count only if the
+ * record could be read that far (`parts`).
+ */
 static void update_stats(struct kafka_record_iterator *iterator, const struct kafka_record *record)
 {
     struct kafka_record_stats *stats = &iterator->stats;

@@ -27,6 +27,7 @@ static void fill_from_unknown(struct kafka_record_set_entry *entry)
 {
     struct kafka_batch *batch = &entry->batch;
 
+    /* The length field ends at KAFKA_BATCH_LEADER_EPOCH, and counts the bytes from there. */
     if (batch->captured >= KAFKA_BATCH_LEADER_EPOCH && batch->length >= KAFKA_LEGACY_MIN_SIZE_V0) {
         /* The length may be too small for magic 2 but valid for another format. */
         size_t size = (size_t)batch->length + KAFKA_BATCH_LEADER_EPOCH;
@@ -74,6 +75,7 @@ bool kafka_is_create_time(uint16_t attributes, int64_t timestamp)
     return (attributes & (KAFKA_ATTRIBUTE_LOG_APPEND_TIME | KAFKA_ATTRIBUTE_CONTROL)) == 0 && timestamp >= 0;
 }
 
+/* Widens the range of timestamps to include `first` and `last`. `times->last` is -1 while the range is empty. */
 static void extend_range(struct kafka_create_times *times, int64_t first, int64_t last)
 {
     bool is_empty = times->last < 0;

@@ -225,6 +225,7 @@ static bool belongs_to_chunk(const struct content *content, const struct kafka_i
     return content->has_header && entry->offset <= content->last;
 }
 
+/* Returns whether any of the segment's index files has entries that have not been consumed yet. */
 static bool has_more(const struct kafka_indexes *indexes)
 {
     for (size_t i = 0; i < KAFKA_INDEX_KINDS; i++) {

@@ -20,6 +20,10 @@ struct probe {
     size_t position;
 };
 
+/*
+ * A kafka_read_cb that copies from the read-ahead buffer without consuming it, so that the file can be read again after
+ * the probe. Returns 0 at the end of the file or after MAX_PROBE_SIZE bytes.
+ */
 static size_t on_peek(void *context, uint8_t *out, size_t size)
 {
     struct probe *probe = context;

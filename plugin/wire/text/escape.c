@@ -4,7 +4,10 @@
 #define REPLACEMENT_CHARACTER 0xfffd
 #define MAX_CODE_POINT        0x10ffff
 
-/* General categories Cc, Zl and Zp, and the property Bidi_Control (Unicode Standard Annex #9). */
+/*
+ * Returns whether `c` is a control character, a line or paragraph separator, or changes the text direction. These are
+ * the general categories Cc, Zl and Zp, and the property Bidi_Control (Unicode Standard Annex #9).
+ */
 static bool is_control(gunichar c)
 {
     if (c <= 0x9f) {
@@ -55,6 +58,10 @@ static const char *whitespace_escape(gunichar c)
     }
 }
 
+/*
+ * Appends `c`, escaping control characters; CSV keeps white space as it is. Returns false if `c` was invalid UTF-8 and
+ * was replaced, or needed a \u escape.
+ */
 static bool append_character(GString *out, gunichar c, enum kafka_quoting quoting)
 {
     const char *escape = whitespace_escape(c);

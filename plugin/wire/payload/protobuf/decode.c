@@ -228,6 +228,10 @@ static bool emit_field(struct kafka_pb_decoder *decoder, const struct kafka_pb_f
     return emit_array(decoder, field, items, slot);
 }
 
+/*
+ * Returns whether an absent field is still reported with its default value. That applies to repeated fields other than
+ * extensions, and to scalars with implicit presence, whose default is never serialized.
+ */
 static bool has_default(const struct kafka_pb_field *field)
 {
     if (field->is_repeated) {

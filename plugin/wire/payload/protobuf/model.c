@@ -115,6 +115,9 @@ void kafka_pb_add_import(struct kafka_protobuf_schema *schema, const char *text,
     g_array_append_val(schema->imports, import);
 }
 
+/*
+ * Returns the full name of `name` in `scope`, owned by the schema. `in_brackets` gives an extension's form: [a.b.name].
+ */
 static const char *qualify(struct kafka_protobuf_schema *schema, const struct kafka_protobuf_message *scope,
                            const char *name, bool in_brackets)
 {

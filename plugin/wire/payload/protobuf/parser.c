@@ -126,7 +126,10 @@ static enum kafka_pb_presence presence_named(const struct parser *parser)
     return KAFKA_PB_EXPLICIT;
 }
 
-/* Skips past the first `last` outside brackets, and returns the options on the way that affect decoding. */
+/*
+ * Skips past the first token `last` outside brackets, and returns the options on the way that affect decoding. Custom
+ * options, whose names are in parentheses, are ignored.
+ */
 static struct options skip_past(struct parser *parser, const char *last)
 {
     struct options options = {0};

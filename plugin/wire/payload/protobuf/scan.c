@@ -61,6 +61,7 @@ enum kafka_pb_wire kafka_pb_wire_type(enum kafka_pb_type type)
     }
 }
 
+/* Returns whether `wire` is a valid wire type for the field. A field of an unresolved type accepts any. */
 static bool fits(const struct kafka_pb_field *field, enum kafka_pb_wire wire)
 {
     if (wire == kafka_pb_wire_type(field->type) || field->type == KAFKA_PB_UNRESOLVED) {
@@ -71,6 +72,10 @@ static bool fits(const struct kafka_pb_field *field, enum kafka_pb_wire wire)
     return is_packed || is_group;
 }
 
+/*
+ * Splits `input` into encoded fields, checks their wire types and pushes them onto the decoder's items. It is one part
+ * of `message`, because Protobuf merges repeated occurrences of a message. Returns false on failure.
+ */
 static bool scan_part(struct kafka_pb_decoder *decoder, const struct kafka_protobuf_message *message,
                       struct kafka_pb_bytes input)
 {

@@ -124,6 +124,10 @@ static int compare_names(const void *left, const void *right)
     return g_strcmp0((*a)->full_name, (*b)->full_name);
 }
 
+/*
+ * Lists the messages of the main file (file 0), so that they can be found by index: all of them by full name, and each
+ * under its parent. `nested[true]` includes map entries and `nested[false]` does not.
+ */
 static void index_messages(struct kafka_protobuf_schema *schema)
 {
     for (unsigned i = 0; i < schema->scopes->len; i++) {

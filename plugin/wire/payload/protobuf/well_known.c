@@ -97,7 +97,10 @@ static int count_redundant(int64_t nanos)
     return nanos % 1000 == 0 ? 3 : 0;
 }
 
-/* Uses the notation of ProtoJSON, such as "-1.500s". */
+/*
+ * Sets `event` to a google.protobuf.Duration, written to `text` in the notation of ProtoJSON, such as "-1.500s".
+ * Returns false if the duration is invalid.
+ */
 static bool to_duration(int64_t seconds, int64_t nanos, struct kafka_value_event *event, char *text)
 {
     /* The two parts must not have opposite signs. */
@@ -166,6 +169,10 @@ bool kafka_pb_convert(enum kafka_pb_form form, const struct kafka_pb_item *items
         }
         field[items[i].number] = (int64_t)items[i].value;
     }
+    /*
+     * The fields, numbered from 1, are: seconds, nanos (timestamp, duration); year, month, day (date); hours, minutes,
+     * seconds, nanos (time); value, precision, scale (decimal); scale, value (variable decimal).
+     */
     switch (form) {
     case KAFKA_PB_TIMESTAMP:
         return to_seconds(KAFKA_VALUE_TIMESTAMP, field[1], field[2], event);
