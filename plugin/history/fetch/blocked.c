@@ -77,6 +77,7 @@ void kafka_blocked_track_partition(const struct kafka_decoded *message, const st
     }
     block->progress = *progress;
     block->last = message->info.at;
+    /* Queue the block for kafka_blocked_track_unchanged(), because later responses may omit its partition. */
     if (!block->is_queued) {
         block->is_queued = true;
         wmem_queue_push(blocks->queue, block);

@@ -38,8 +38,9 @@ struct kafka_blocked_fetch {
 };
 
 /*
- * Tracks one partition of a response to a read_committed request. `offset` is the byte offset of its records field in
- * the PDU. The last stable offset and the high watermark must not be negative. First pass only.
+ * Begins, extends or ends the block of one partition in a response to a read_committed request. `offset` is the byte
+ * offset of its records field in the PDU. The last stable offset and the high watermark must not be negative. First
+ * pass only.
  */
 void kafka_blocked_track_partition(const struct kafka_decoded *message, const struct kafka_partition *partition,
                                    size_t offset, const struct kafka_read_progress *progress);

@@ -163,7 +163,7 @@ static bool is_requested_rejoin(const struct join_wait *wait, const struct kafka
 
 /*
  * Tracks each member's wait from its join request to its assignment, and the member that delays a rebalance while it
- * sends heartbeats (the laggard). `event` is the exchange's join or leave, or NULL.
+ * sends heartbeats (the laggard). Share groups are ignored. `event` is the exchange's join or leave, or NULL.
  */
 static void on_message(void *context, const struct kafka_decoded *message)
 {
@@ -178,6 +178,7 @@ static void on_message(void *context, const struct kafka_decoded *message)
     struct group *group = kafka_lru_get(state->groups, &(struct kafka_key){.group = key.group});
     struct join_wait *wait = kafka_lru_find(state->waits, &key);
     const struct kafka_member *member = message->sender->member;
+    /* `answered` is the latest response that renewed the member's session. */
     if (api_key == KAFKA_API_CONSUMER_GROUP_HEARTBEAT && member != NULL && !member->is_pending &&
         member->answered.frame == message->info.at.frame) {
         track_epoch(state, group, member, &message->info.at);
