@@ -58,6 +58,7 @@ struct kafka_history {
     struct kafka_payload_baselines *payload_baselines; /* payload/baseline.c */
     struct kafka_payload_rules *payload_rules;         /* payload/rules.c */
     struct kafka_backlog *findings_backlogs;           /* analyzer/findings/backlog.c */
+    struct kafka_preview *findings_preview;            /* analyzer/findings/lru.c */
 };
 
 #endif

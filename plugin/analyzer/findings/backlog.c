@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "analyzer/findings/lru.h"
-
 #define MAX_DELAY (30000 * KAFKA_MILLISECOND)
 
 struct kafka_backlog {
@@ -137,6 +135,19 @@ void kafka_backlogs_flush(const struct kafka_history *history, bool is_interim)
             backlog->first = 0;
         }
     }
+}
+
+void kafka_backlogs_preview(struct kafka_history *history, struct kafka_preview *preview)
+{
+    history->findings_preview = preview;
+    for (const struct kafka_backlog *backlog = history->findings_backlogs; backlog != NULL; backlog = backlog->next) {
+        /* Processing only reads the inputs, so draining a copy of the backlog leaves them queued in the original. */
+        struct kafka_backlog copy = *backlog;
+        while (copy.count > 0) {
+            process_oldest(&copy);
+        }
+    }
+    history->findings_preview = NULL;
 }
 
 uint32_t kafka_backlogs_count_late_names(const struct kafka_history *history)

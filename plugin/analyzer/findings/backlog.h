@@ -6,6 +6,7 @@
 #ifndef KAFKA_ANALYZER_FINDINGS_BACKLOG_H
 #define KAFKA_ANALYZER_FINDINGS_BACKLOG_H
 
+#include "analyzer/findings/lru.h"
 #include "history/decoded.h"
 
 /* An input is processed when this many have followed it, or for a report. */
@@ -28,7 +29,10 @@ struct kafka_occurrence kafka_occurrence_in(const struct kafka_decoded *message,
 /* Returns the occurrence of an event, which must have a sender. */
 struct kafka_occurrence kafka_occurrence_of(const struct kafka_event *event);
 
-/* Processes an input. The model and the connections may be ahead of it, so the input must carry whatever changes. */
+/*
+ * Processes an input. The model and the connections may be ahead of it, so the input must carry whatever changes. It
+ * may modify nothing but maps (lru.h), because a preview undoes only that.
+ */
 typedef void kafka_backlog_cb(void *state, const void *input);
 
 struct kafka_backlog;
@@ -48,6 +52,9 @@ void kafka_backlog_allow_delay(struct kafka_backlog *backlog);
  * recent inputs may stay in a backlog that allows it, in case a name arrives that links them to earlier ones.
  */
 void kafka_backlogs_flush(const struct kafka_history *history, bool is_interim);
+
+/* Processes all inputs into copies of the detectors' maps, and keeps them queued. Call kafka_preview_undo() later. */
+void kafka_backlogs_preview(struct kafka_history *history, struct kafka_preview *preview);
 
 /* Records that a message was examined without the topic's other form, unless that is known. `topic` may be NULL. */
 void kafka_backlogs_note_topic(const struct kafka_history *history, const struct kafka_topic *topic);

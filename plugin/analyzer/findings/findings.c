@@ -369,8 +369,13 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
                                           .findings = wmem_array_new(scope, sizeof(struct kafka_finding *)),
                                           .omits_contents = request.omits_contents || findings->history->is_redacted,
                                           .keeps_similar = request.keeps_similar};
+    struct kafka_preview preview = {.scope = scope};
 
-    kafka_backlogs_flush(findings->history, request.is_interim);
+    if (request.is_preview) {
+        kafka_backlogs_preview(findings->history, &preview);
+    } else {
+        kafka_backlogs_flush(findings->history, request.is_interim);
+    }
     collect(findings, false, &report);
     collect(findings, true, &report);
     kafka_explain_slow_reads(&report);
@@ -389,7 +394,9 @@ struct kafka_finding_report kafka_findings_report(const struct kafka_findings *f
         wmem_array_append(report.findings, (const void *)&finding, 1);
     }
     report.uncompared_records = findings->uncompared;
+    report.untracked = findings->history->findings_dropped + preview.evictions;
     report.findings = kafka_findings_fold(&report);
+    kafka_preview_undo(&preview);
     return report;
 }
 

@@ -42,6 +42,7 @@ struct kafka_findings_request {
     bool omits_contents; /* see struct kafka_finding_report */
     bool keeps_similar;  /* see struct kafka_finding_report */
     bool is_interim;     /* more packets follow, so what they may change can wait */
+    bool is_preview;     /* more packets follow, but report as if none did, and leave later reports unaffected */
 };
 
 /* Returns the findings so far, folded and most severe first, and the measurements. `scope` owns the result. */

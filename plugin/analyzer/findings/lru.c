@@ -2,8 +2,10 @@
 #include "analyzer/findings/lru.h"
 
 #include <stddef.h>
+#include <string.h>
 
 #include "containers/hash.h"
+#include "containers/list.h"
 
 #define UNBOUNDED UINT32_MAX
 
@@ -19,8 +21,16 @@ struct kafka_lru {
     GQueue order; /* least recently used first */
     size_t value_size;
     uint32_t limit;
-    uint64_t *evictions;           /* or NULL */
-    kafka_lru_destructor *destroy; /* or NULL */
+    uint64_t *evictions;                 /* or NULL */
+    kafka_lru_destructor *destroy;       /* or NULL */
+    kafka_lru_copier *copy;              /* or NULL */
+    const struct kafka_history *history; /* NULL if no preview affects the map, as it holds totals or is a copy */
+};
+
+/* A map whose contents a preview has replaced with a copy. */
+struct saved_map {
+    struct kafka_lru *map;
+    struct kafka_lru original;
 };
 
 /* Hashes only the members that are set, because a key uses few of them. */
@@ -85,6 +95,7 @@ struct kafka_lru *kafka_lru_new_window(struct kafka_history *history, size_t val
     struct kafka_lru *map = kafka_lru_new_totals(history->scope, value_size);
 
     map->limit = limit;
+    map->history = history;
     return map;
 }
 
@@ -101,6 +112,62 @@ void kafka_lru_set_destructor(struct kafka_lru *map, kafka_lru_destructor *destr
     map->destroy = destroy;
 }
 
+void kafka_lru_set_copier(struct kafka_lru *map, kafka_lru_copier *copy)
+{
+    map->copy = copy;
+}
+
+wmem_allocator_t *kafka_lru_scope(const struct kafka_lru *map)
+{
+    return map->scope;
+}
+
+/* Adds an entry with a zeroed value as the most recently used one. */
+static struct entry *append(struct kafka_lru *map, const struct kafka_key *key)
+{
+    struct entry *entry = wmem_alloc0(map->scope, sizeof *entry + map->value_size);
+
+    entry->key = *key;
+    entry->link.data = entry;
+    wmem_map_insert(map->entries, &entry->key, entry);
+    g_queue_push_tail_link(&map->order, &entry->link);
+    return entry;
+}
+
+/* At the first use of a map in a preview, sets its contents aside and continues with a copy of them. */
+static void copy_if_previewed(struct kafka_lru *map)
+{
+    struct kafka_preview *preview = map->history != NULL ? map->history->findings_preview : NULL;
+
+    if (preview == NULL) {
+        return;
+    }
+    g_assert(map->destroy == NULL || map->copy != NULL);
+    const struct saved_map saved = {map, *map};
+    kafka_list_add(&preview->saved, preview->scope, &saved, sizeof saved);
+    map->history = NULL;
+    map->scope = preview->scope;
+    map->entries = wmem_map_new(preview->scope, hash_key, keys_equal);
+    map->evictions = map->evictions != NULL ? &preview->evictions : NULL;
+    g_queue_init(&map->order);
+    for (const GList *link = saved.original.order.head; link != NULL; link = link->next) {
+        const struct entry *original = link->data;
+        struct entry *entry = append(map, &original->key);
+        memcpy(entry->value, original->value, map->value_size);
+        if (map->copy != NULL) {
+            map->copy(map->scope, entry->value);
+        }
+    }
+}
+
+void kafka_preview_undo(const struct kafka_preview *preview)
+{
+    for (uint32_t i = 0; i < kafka_list_count(preview->saved); i++) {
+        const struct saved_map *saved = wmem_array_index(preview->saved, i);
+        *saved->map = saved->original;
+    }
+}
+
 static struct kafka_key resolve(struct kafka_key key)
 {
     key.topic = kafka_topic_resolve(key.topic);
@@ -111,8 +178,9 @@ static struct kafka_key resolve(struct kafka_key key)
 /* Looks under a resolved key, and then under the forms that identified its topic earlier. */
 static struct entry *find_entry(const struct kafka_lru *map, const struct kafka_key *key)
 {
+    /* The caller may modify the value. The copy has the same contents, so it may be made through a constant pointer. */
+    copy_if_previewed((struct kafka_lru *)map);
     struct entry *entry = map->order.tail != NULL ? map->order.tail->data : NULL;
-
     if (entry == NULL || keys_equal(key, &entry->key)) {
         return entry;
     }
@@ -143,12 +211,7 @@ static struct entry *insert(struct kafka_lru *map, const struct kafka_key *key)
             (*map->evictions)++;
         }
     }
-    struct entry *entry = wmem_alloc0(map->scope, sizeof *entry + map->value_size);
-    entry->key = *key;
-    entry->link.data = entry;
-    wmem_map_insert(map->entries, &entry->key, entry);
-    g_queue_push_tail_link(&map->order, &entry->link);
-    return entry;
+    return append(map, key);
 }
 
 void *kafka_lru_get(struct kafka_lru *map, const struct kafka_key *key)

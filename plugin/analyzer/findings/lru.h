@@ -25,9 +25,16 @@ struct kafka_lru *kafka_lru_new_window(struct kafka_history *history, size_t val
 /* Allocates a map for the totals of a report in `scope`. It has no bound, and iterates in order of insertion. */
 struct kafka_lru *kafka_lru_new_totals(wmem_allocator_t *scope, size_t value_size);
 
-/* Frees what a value owns in `scope`, the history's, when the value is evicted or removed. */
+/* Returns the scope in which to allocate what a value of the map owns. It differs during a preview. */
+wmem_allocator_t *kafka_lru_scope(const struct kafka_lru *map);
+
+/* Frees what a value owns in `scope` when the value is evicted or removed. */
 typedef void kafka_lru_destructor(wmem_allocator_t *scope, void *value);
 void kafka_lru_set_destructor(struct kafka_lru *map, kafka_lru_destructor *destroy);
+
+/* Gives a bytewise copy of a value its own copy of what it owns, in `scope`. Needed if a backlog uses such a map. */
+typedef void kafka_lru_copier(wmem_allocator_t *scope, void *value);
+void kafka_lru_set_copier(struct kafka_lru *map, kafka_lru_copier *copy);
 
 /* Returns the value for a key, or NULL. Does not count as a use. */
 void *kafka_lru_find(const struct kafka_lru *map, const struct kafka_key *key);
@@ -46,5 +53,18 @@ void *kafka_lru_next(const struct kafka_lru *map, const void *value);
 
 /* Returns the key of a value in a map. */
 const struct kafka_key *kafka_lru_key(const void *value);
+
+/*
+ * Changes to the maps of a history that can be undone. While history->findings_preview points to it, the first lookup
+ * in a map replaces the map's contents with a copy. Initialize only `scope`.
+ */
+struct kafka_preview {
+    wmem_allocator_t *scope; /* owns the copies, whose values stay readable after the undo */
+    wmem_array_t *saved;     /* the original contents, or NULL */
+    uint64_t evictions;      /* those that history->findings_dropped would have counted */
+};
+
+/* Gives each copied map its original contents back. */
+void kafka_preview_undo(const struct kafka_preview *preview);
 
 #endif

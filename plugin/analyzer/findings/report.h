@@ -21,6 +21,7 @@ struct kafka_finding_report {
     wmem_array_t *events;                          /* struct kafka_timeline_event * (timeline.h), or NULL */
     uint64_t omitted;                              /* findings or events omitted because they mix clusters */
     uint64_t uncompared_records; /* redacted without serial numbers, and therefore skipped by a detector */
+    uint64_t untracked;          /* items that a detector forgot or ignored because of a bound */
     /* The text must quote neither records, nor brokers' messages or clients' reasons, which may quote records. */
     bool omits_contents;
     bool keeps_similar; /* the same fault with several subjects gives several findings */

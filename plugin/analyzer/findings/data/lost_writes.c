@@ -72,6 +72,14 @@ static void free_runs(wmem_allocator_t *scope, void *value)
     wmem_free(scope, log->runs);
 }
 
+static void copy_runs(wmem_allocator_t *scope, void *value)
+{
+    struct log *log = value;
+
+    log->runs = wmem_memdup(scope, log->runs, log->count * sizeof *log->runs);
+    log->capacity = log->count;
+}
+
 static struct kafka_key loss_key(const struct log *log)
 {
     struct kafka_key key = *kafka_lru_key(log);
@@ -232,7 +240,7 @@ static void track_write(struct state *state, const struct input *write)
     if (id != NULL) {
         log->id = id;
     }
-    append(state->history->scope, log, run);
+    append(kafka_lru_scope(state->logs), log, run);
 }
 
 /*
@@ -287,6 +295,7 @@ static void *create(struct kafka_history *history)
     state->history = history;
     state->logs = kafka_lru_new(history, sizeof(struct log), KAFKA_LRU_LIMIT);
     kafka_lru_set_destructor(state->logs, free_runs);
+    kafka_lru_set_copier(state->logs, copy_runs);
     state->losses = kafka_lru_new(history, sizeof(struct loss), KAFKA_LRU_LIMIT);
     return state;
 }
