@@ -84,6 +84,7 @@ if(NOT KAFKA_FUZZ)
         kafka PROPERTIES
         PREFIX ""
         LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/plugins/${KAFKA_SERIES_DIR}/epan")
+    target_include_directories(kafka SYSTEM PRIVATE cmake/fallback)
     target_compile_definitions(kafka PRIVATE KAFKA_PLUGIN_VERSION="${PROJECT_VERSION}")
     target_link_libraries(kafka PRIVATE kafka_history kafka_compiler kafka_module epan wiretap wsutil PkgConfig::GLIB)
 

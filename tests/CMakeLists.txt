@@ -91,7 +91,7 @@ foreach(name conversation_filters decode_as gui_state gui_stub two_dialogs)
     add_library(${name} MODULE common/${name}.c)
     set_target_properties(${name} PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
     target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/plugin")
-    target_include_directories(${name} SYSTEM PRIVATE "${Wireshark_INCLUDE_DIR}")
+    target_include_directories(${name} SYSTEM PRIVATE "${Wireshark_INCLUDE_DIR}" "${PROJECT_SOURCE_DIR}/cmake/fallback")
     target_link_libraries(${name} PRIVATE ${CMAKE_DL_LIBS} epan PkgConfig::GLIB)
 endforeach()
 

@@ -12,6 +12,7 @@
 #include "containers/list.h"
 #include "host/process.h"
 #include "host/escape.h"
+#include "host/live.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "host/registration.h"
@@ -24,12 +25,6 @@
 
 /* Bounds the tree: one response can be evidence for thousands of partitions. */
 #define MAX_PER_FRAME 100
-
-/*
- * In a live capture, each new packet makes the findings stale. They are recomputed only after this many times the
- * duration of the last computation, so that the GUI stays responsive.
- */
-#define REFRESH_RATIO 10
 
 #define MENU_PATH "Tools \xe2\x86\x92 Kafka \xe2\x86\x92 Findings"
 
@@ -53,8 +48,6 @@ static struct {
     uint32_t first_frame;    /* the first that has a finding or belongs to a connection to a broker */
     const char *overview;    /* counts the findings; NULL if there are none, or outside the GUI */
     expert_field *overview_expert;
-    bool is_stale;
-    int64_t keep_until; /* g_get_monotonic_time() */
 } marks;
 
 static uint32_t first_message_frame;
@@ -161,7 +154,6 @@ static void on_cleanup(void)
 {
     clear_marks();
     is_decided = false;
-    marks.is_stale = false;
     first_message_frame = 0;
 }
 
@@ -201,11 +193,12 @@ static void set_overview(void)
     marks.overview_expert = &overview_experts[kafka_finding_at(findings, 0)->severity];
 }
 
-static void refresh_marks(void)
+/* Derives the marks from the findings, unless that is done. The capture must be complete. */
+static void ensure_marks(void)
 {
-    int64_t start = g_get_monotonic_time();
-
-    clear_marks();
+    if (marks.scope != NULL) {
+        return;
+    }
     marks.scope = wmem_allocator_new(WMEM_ALLOCATOR_BLOCK);
     marks.by_frame = wmem_map_new(marks.scope, kafka_direct_hash, g_direct_equal);
     const struct kafka_finding_report report = kafka_findings_report(
@@ -220,18 +213,17 @@ static void refresh_marks(void)
     if (kafka_has_gui() && kafka_list_count(findings) > 0) {
         set_overview();
     }
-    marks.is_stale = false;
-    marks.keep_until = start + (g_get_monotonic_time() - start) * REFRESH_RATIO;
 }
 
 /* Findings are known only after the last packet, so no expert info of the first pass reflects them. */
-static void on_pass_end(void)
+static void raise_expert_level(void)
 {
-    if (kafka_has_gui() && marks.is_stale) {
-        refresh_marks();
-        if (marks.overview != NULL) {
-            kafka_raise_expert_level(marks.overview_expert);
-        }
+    if (kafka_capture->findings == NULL) {
+        return;
+    }
+    ensure_marks();
+    if (marks.overview != NULL) {
+        kafka_raise_expert_level(marks.overview_expert);
     }
 }
 
@@ -300,16 +292,18 @@ static void show_findings(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, w
 void kafka_analyzer_show_findings(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     if (!pinfo->fd->visited) {
-        marks.is_stale = start_if_wanted(pinfo);
+        /* Marks exist already if the user stopped a first pass, and it now continues. */
+        clear_marks();
+        (void)start_if_wanted(pinfo);
+    }
+    if (!kafka_is_final_pass(pinfo)) {
         return;
     }
     if (kafka_capture->findings == NULL) {
         warn_if_used("the detectors did not run, so this field is empty; set kafka.detect_findings to auto");
         return;
     }
-    if (marks.scope == NULL || (marks.is_stale && g_get_monotonic_time() >= marks.keep_until)) {
-        refresh_marks();
-    }
+    ensure_marks();
     wmem_array_t *findings = wmem_map_lookup(marks.by_frame, GUINT_TO_POINTER(pinfo->num));
     /* Expert infos are attributed to the current protocol. */
     const char *protocol = pinfo->current_proto;
@@ -390,5 +384,5 @@ void kafka_findings_register(int proto)
     proto_register_subtree_array(subtrees, array_length(subtrees));
     register_experts(proto);
     register_cleanup_routine(on_cleanup);
-    register_postseq_cleanup_routine(on_pass_end);
+    kafka_live_on_complete(raise_expert_level);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs the detectors in the first pass if findings are wanted, and marks their evidence frames in later passes. The
- * functions that the dissector calls are in analyzer.h.
+ * Runs the detectors in the first pass if findings are wanted, and marks their evidence frames once the capture is
+ * complete. The functions that the dissector calls are in analyzer.h.
  */
 #ifndef KAFKA_ANALYZER_MARKS_H
 #define KAFKA_ANALYZER_MARKS_H

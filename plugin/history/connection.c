@@ -211,7 +211,7 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
     if (kafka_read_request_header(&rest, &header) != KAFKA_OK) {
         return;
     }
-    bool is_in_flight = exchange->expects_response && exchange->response_frame == 0;
+    bool is_in_flight = kafka_awaits_response(exchange);
     read_acks(exchange, &rest, &header);
     if (!exchange->expects_response) {
         if (is_in_flight) {

@@ -24,7 +24,7 @@ struct kafka_decoded {
     const struct kafka_pdu *pdu;
     const struct kafka_identity *sender; /* of the request; never NULL, and neither is its client */
     struct kafka_message_info info;      /* if they are unknown, api_key is -1 and body.message is NULL */
-    bool is_later_pass;                  /* the outcome of Produce requests is known */
+    bool has_outcome;                    /* the outcome of a Produce request is known */
     bool is_malformed;                   /* the parse of the body failed; set only while the message is tracked */
     struct kafka_decoded_cache *cache;
 };

@@ -69,6 +69,12 @@ struct kafka_exchange {
     int64_t round_trip;
 };
 
+/* Returns whether the request expects a response, and none has begun so far. */
+static inline bool kafka_awaits_response(const struct kafka_exchange *exchange)
+{
+    return exchange->expects_response && exchange->response_frame == 0;
+}
+
 /* Compares the stream positions of two requests on one connection, which must be less than 2 GiB apart. */
 static inline bool kafka_is_sent_before(const struct kafka_exchange *one, const struct kafka_exchange *other)
 {

@@ -7,17 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The leading members of ws_info_t, whose header is epan/plugin_if.h before Wireshark 5.0 and uiqt/plugin_if.h since.
- */
-struct capture_info {
-    int is_supported; /* a padded bool in newer versions */
-    int state;
-    const char *path;
-    uint32_t frame_count;
-};
-
-typedef void capture_info_getter(struct capture_info **info);
-
 #ifdef _WIN32
 
 #include <fcntl.h>
@@ -32,7 +21,7 @@ static bool is_qt_loaded(void)
     return GetModuleHandleW(L"Qt6Core.dll") != NULL || GetModuleHandleW(L"Qt5Core.dll") != NULL;
 }
 
-static void *find_symbol(const char *name)
+void *kafka_find_symbol(const char *name)
 {
     HMODULE modules[1024];
     DWORD size = 0;
@@ -90,7 +79,7 @@ static void terminate(int status)
 #include <sys/stat.h>
 #include <unistd.h>
 
-static void *find_symbol(const char *name)
+void *kafka_find_symbol(const char *name)
 {
     void *program = dlopen(NULL, RTLD_LAZY);
     void *symbol = program != NULL ? dlsym(program, name) : NULL;
@@ -103,7 +92,7 @@ static void *find_symbol(const char *name)
 
 static bool is_qt_loaded(void)
 {
-    return find_symbol("qVersion") != NULL;
+    return kafka_find_symbol("qVersion") != NULL;
 }
 
 #if defined __APPLE__
@@ -209,19 +198,4 @@ bool kafka_has_gui(void)
         has_qt = is_qt_loaded();
     }
     return has_qt;
-}
-
-/* The function cannot be linked: Wireshark 5.0 moves it to a library that only the GUI loads. */
-bool kafka_gui_frame_count(uint32_t *count)
-{
-    void *symbol = find_symbol("plugin_if_get_ws_info");
-    capture_info_getter *get_info;
-    struct capture_info *info = NULL;
-
-    memcpy((void *)&get_info, (const void *)&symbol, sizeof get_info);
-    if (get_info != NULL) {
-        get_info(&info);
-    }
-    *count = info != NULL ? info->frame_count : 0;
-    return get_info != NULL;
 }

@@ -4,14 +4,13 @@
 #define KAFKA_HOST_PROCESS_H
 
 #include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 
 /* Returns true in the Wireshark GUI, false in tshark and other command-line programs. */
 bool kafka_has_gui(void);
 
-/* Sets `count` to the number of frames that the GUI has loaded. Returns false, with 0, if it cannot be asked. */
-bool kafka_gui_frame_count(uint32_t *count);
+/* Returns the address of a function of the program or of its libraries, or NULL if none has this name. */
+void *kafka_find_symbol(const char *name);
 
 /* Returns the program and its arguments, or NULL if they are unavailable. Release the result with g_strfreev(). */
 char **kafka_command_line(void);

@@ -9,6 +9,7 @@
 
 #include "history/track.h"
 #include "history/violations/violation.h"
+#include "host/live.h"
 #include "host/preferences.h"
 #include "host/subdissectors.h"
 #include "host/tcp.h"
@@ -193,10 +194,11 @@ int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void 
     return dissect_payload(tvb, pinfo, tree, &info);
 }
 
-/* Returns whether a later pass shows the request as complete, because only its length is too large. */
+/* Returns whether this pass shows the request as complete, because only its length is too large. */
 static bool is_shown_whole(const packet_info *pinfo, const struct kafka_request_start *start)
 {
-    const struct kafka_overlong *overlong = pinfo->fd->visited ? kafka_find_overlong(start->connection, true) : NULL;
+    const struct kafka_overlong *overlong =
+        kafka_is_final_pass(pinfo) ? kafka_find_overlong(start->connection, true) : NULL;
 
     return overlong != NULL && overlong->pdu.exchange == start->exchange;
 }

@@ -8,6 +8,7 @@
 
 #include "containers/scope.h"
 #include "history/violations/violation.h"
+#include "host/live.h"
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "net/connections.h"
@@ -289,7 +290,8 @@ static bool revisit(struct kafka_call *segment)
             show_stored(segment, pdu);
         }
     }
-    const struct kafka_overlong *overlong = kafka_find_overlong(connection, segment->to_broker);
+    const struct kafka_overlong *overlong =
+        kafka_is_final_pass(segment->pinfo) ? kafka_find_overlong(connection, segment->to_broker) : NULL;
     if (overlong != NULL && overlong->pdu.frame == frame_number && ends_in_segment(&overlong->pdu, segment)) {
         show_stored(segment, &overlong->pdu);
     }

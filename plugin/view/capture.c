@@ -8,6 +8,7 @@
 #include "host/schema_sources.h"
 #include "host/payload_rules.h"
 #include "host/tcp_hook.h"
+#include "history/cluster/evidence.h"
 #include "history/track.h"
 
 struct kafka_history *kafka_capture;
@@ -22,6 +23,17 @@ static void on_capture_init(void)
     kafka_payload_rules_apply(kafka_capture);
     kafka_tcp_hook_begin(kafka_capture);
     open_callback(kafka_capture);
+}
+
+bool kafka_capture_has_kafka(void)
+{
+    for (const struct kafka_tcp *tcp = kafka_capture->tcp->newest; tcp != NULL; tcp = tcp->previous) {
+        if (kafka_is_presumed_broker(kafka_capture, &tcp->flows[0]) ||
+            kafka_is_presumed_broker(kafka_capture, &tcp->flows[1])) {
+            return true;
+        }
+    }
+    return kafka_capture->coverage->messages > 0;
 }
 
 void kafka_capture_handoff(void (*on_open)(struct kafka_history *history))

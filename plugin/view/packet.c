@@ -7,6 +7,7 @@
 #include <epan/proto_data.h>
 
 #include "view/item/fields.h"
+#include "host/live.h"
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
 
@@ -140,6 +141,13 @@ struct kafka_connection *kafka_connection_get(packet_info *pinfo)
         conversation_add_proto_data(conversation, PROTO_DATA_KEY, connection);
     }
     return connection;
+}
+
+bool kafka_knows_outcome(const packet_info *pinfo, const struct kafka_exchange *exchange)
+{
+    bool is_open = exchange != NULL && (kafka_awaits_response(exchange) || exchange->partial_response != NULL);
+
+    return is_open ? kafka_is_final_pass(pinfo) : pinfo->fd->visited;
 }
 
 void kafka_frame_set_pdu(packet_info *pinfo, const struct kafka_connection *connection, uint32_t index)

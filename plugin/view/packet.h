@@ -35,6 +35,12 @@ static inline const struct kafka_authentication *kafka_get_authentication(const 
     return pdu != NULL ? kafka_authentications_find(connection->authentications, pdu->authentication) : NULL;
 }
 
+/*
+ * Returns whether this pass knows what became of a request: its whole response, or that there is none. `exchange` may
+ * be NULL.
+ */
+bool kafka_knows_outcome(const packet_info *pinfo, const struct kafka_exchange *exchange);
+
 /* Makes the connection's PDU with this index the frame's current one. For later passes. */
 void kafka_frame_set_pdu(packet_info *pinfo, const struct kafka_connection *connection, uint32_t index);
 

@@ -20,7 +20,11 @@ MENU = {
 }
 
 
-def wireshark(loaded_frames: int, *extra_libraries: str, pass_frames: int = 0) -> Tshark:
+def wireshark(loaded_frames: int, *extra_libraries: str, pass_frames: int = 0, grows: bool = False) -> Tshark:
     libraries = tuple(plugin_dir().parent / "tests" / f"{library}.so" for library in ("gui_stub", *extra_libraries))
-    variables = (("CAPTURE_FRAMES", str(loaded_frames)), ("PASS_FRAMES", str(pass_frames)))
+    variables = (
+        ("CAPTURE_FRAMES", str(loaded_frames)),
+        ("PASS_FRAMES", str(pass_frames)),
+        ("CAPTURE_GROWS", str(int(grows))),
+    )
     return Tshark(extra_env=variables, preload=libraries)

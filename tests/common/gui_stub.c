@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * LD_PRELOAD shim that makes the plugin treat tshark as the Wireshark GUI, so that tshark prints the GUI version of the
- * statistics tables. $CAPTURE_FRAMES is the number of frames that the GUI claims to have loaded.
+ * statistics tables. $CAPTURE_FRAMES is the number of frames that the GUI claims to have loaded. If
+ * $CAPTURE_GROWS is 1, it claims that more may follow, so the second pass of -2 shows the rows of a live capture.
  *
  * A text window is printed when tshark ends, followed by "[LABEL] FILTER" for each button, with the filter that a click
  * applies. The plugin waits for its pass over the packets, so the -z options run in a second thread, which takes turns
@@ -17,19 +18,7 @@
 #include <epan/funnel.h>
 #include <epan/tap.h>
 
-#if KAFKA_WIRESHARK_AT_LEAST(4, 7)
-#include <uiqt/plugin_if.h>
-#elif !KAFKA_WIRESHARK_AT_LEAST(4, 2) || __has_include(<epan/dfilter/dfilter-loc.h>)
-#include <epan/plugin_if.h>
-#else
-/* Declare the leading members here: plugin_if.h needs dfilter-loc.h, which early packages of Wireshark 4.2 lack. */
-typedef struct {
-    int ws_info_supported;
-    int cf_state;
-    char *cf_filename;
-    uint32_t cf_count;
-} ws_info_t;
-#endif
+#include "gui_stub.h"
 
 /* The plugin detects the GUI by the presence of this Qt symbol. */
 const char *qVersion(void);
@@ -60,12 +49,13 @@ const char *qVersion(void)
     return "none";
 }
 
-void plugin_if_get_ws_info(ws_info_t **info)
+void *plugin_if_get_capture_file(void *(*extract)(capture_file *file, void *context), void *context)
 {
-    static ws_info_t capture;
+    static capture_file file;
 
-    capture.cf_count = number_from("CAPTURE_FRAMES");
-    *info = &capture;
+    file.count = number_from("CAPTURE_FRAMES");
+    file.state = number_from("CAPTURE_GROWS") != 0 ? FILE_READ_IN_PROGRESS : FILE_READ_DONE;
+    return extract(&file, context);
 }
 
 static funnel_text_window_t *new_window(funnel_ops_id_t *id _U_, const char *title _U_)

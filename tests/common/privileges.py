@@ -31,6 +31,7 @@ PROBES: dict[str, Callable[[], Sequence[str]]] = {
     "run programs without root": lambda: Tshark().command([], "true"),
     "run dumpcap without root": lambda: Tshark().command(["--version"], "dumpcap"),
     "capture packets": lambda: ["dumpcap", "-L", "-i", "lo"],
+    "run the Wireshark GUI": lambda: ["which", "wireshark", "Xvfb", "openbox", "xdotool", "xclip"],
     "run sharkd": lambda: ["sh", "-c", "command -v sharkd"],
     "run tcpdump": lambda: ["tcpdump", "-L", "-i", "lo"],
     "link OpenSSL statically": lambda: ["gcc", "-shared", "-o", str(scratch_dir() / "empty.so"), "-l:libssl.a"],

@@ -12,6 +12,8 @@
 
 #include <epan/stat_tap_ui.h>
 
+#include "gui_stub.h"
+
 static stat_tap_table_ui *table_ui;
 static void (*original_init)(stat_tap_table_ui *ui);
 static tap_packet_cb original_packet;
@@ -19,6 +21,12 @@ static tap_packet_cb original_packet;
 static void on_init(stat_tap_table_ui *ui)
 {
     (void)ui;
+}
+
+static void *set_frame_count(capture_file *file, void *count)
+{
+    file->count = *(const unsigned *)count;
+    return NULL;
 }
 
 static tap_packet_status on_packet(void *data, packet_info *pinfo, epan_dissect_t *edt, const void *tapped,
@@ -37,9 +45,7 @@ static tap_packet_status on_packet(void *data, packet_info *pinfo, epan_dissect_
             phase == 2 ? g_array_index(table_ui->tables, stat_tap_table *, table_ui->tables->len - 1) : NULL;
         phase++;
         last += third;
-        char *frames = g_strdup_printf("%u", last);
-        setenv("CAPTURE_FRAMES", frames, 1);
-        g_free(frames);
+        plugin_if_get_capture_file(set_frame_count, &last);
         table_ui->refcount = 2;
         original_init(table_ui);
         if (other_table != NULL) {

@@ -141,7 +141,7 @@ static void describe_produce(const struct kafka_decoded *message, struct kafka_r
     set->request = (struct kafka_produce_request){
         message->info.body.version, message->sender != message->history->unknown_sender &&
                                         message->sender->names[KAFKA_IDENTITY_TRANSACTIONAL_ID].length == 0};
-    if (message->is_later_pass && message->exchange != NULL) {
+    if (message->has_outcome && message->exchange != NULL) {
         const struct kafka_produce_outcome outcome =
             kafka_outcome_find(message->history, message->exchange, set->partition);
         set->status = outcome.status;

@@ -7,6 +7,7 @@
 #include "history/history.h"
 #include "view/capture.h"
 #include "view/item/fields.h"
+#include "host/live.h"
 #include "host/value_items.h"
 #include "view/packet.h"
 
@@ -39,7 +40,8 @@ void kafka_brokers_show(struct kafka_show *show)
     const struct kafka_broker broker = kafka_broker_of(kafka_capture->model, peer);
     const char *cluster = kafka_cluster_to_show(kafka_capture->model, broker.node.cluster);
     /* A bootstrapping client may be about to show that the address now belongs to another cluster. */
-    if (!show->pinfo->fd->visited && !peer->is_working && peer->rule == KAFKA_RULE_NONE && peer->cluster == NULL) {
+    bool is_bootstrapping = !peer->is_working && peer->rule == KAFKA_RULE_NONE && peer->cluster == NULL;
+    if (is_bootstrapping && !kafka_is_final_pass(show->pinfo)) {
         return;
     }
     if (broker.node.id >= 0) {

@@ -12,6 +12,7 @@
 #include "view/capture.h"
 #include "view/generated.h"
 #include "view/record/fields.h"
+#include "host/live.h"
 #include "host/value_names.h"
 #include "view/packet.h"
 #include "view/show.h"
@@ -42,10 +43,10 @@ static void show_transaction(struct kafka_show *show, proto_tree *tree, const st
 {
     tvbuff_t *tvb = show->tvb;
     const char *id = text_of(transaction->history->id);
-    /* EndTxn determines the outcome unless the broker rejects it, which is known only after the first pass. */
+    /* EndTxn determines the outcome unless the broker rejects it, which is known only once the capture is complete. */
     bool is_end_known =
         kafka_transaction_is_complete(transaction) ||
-        (show->pinfo->fd->visited && kafka_transaction_has_ended(transaction) && !transaction->is_rejected);
+        (kafka_is_final_pass(show->pinfo) && kafka_transaction_has_ended(transaction) && !transaction->is_rejected);
 
     if (kafka_is_wanted(show, hf_kafka_transaction)) {
         proto_item *item = proto_tree_add_string(tree, hf_kafka_transaction, tvb, 0, 0, id);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "view/payload/encoding.h"
 
+#include "host/live.h"
 #include "payload/schemas.h"
 #include "view/item/expert.h"
 
@@ -41,8 +42,9 @@ static proto_tree *show_framing(const struct kafka_payload_view *view)
     if (item != NULL && records->wants.visible) {
         tree = proto_item_add_subtree(item, kafka_subtree_type(&ett_kafka_decoded, records->budget->decoded_items));
         if (view->payload.schema == NULL) {
-            proto_item_append_text(item, " (%sschema not in the capture or in kafka.schema_path)",
-                                   view->payload.is_id_inferred ? "inferred; " : "");
+            const char *absence =
+                kafka_capture_is_growing() ? "not known yet" : "not in the capture or in kafka.schema_path";
+            proto_item_append_text(item, " (%sschema %s)", view->payload.is_id_inferred ? "inferred; " : "", absence);
         }
     }
     add_string(view, tree, hf_kafka_payload_framing, kafka_framing_name(framing->kind));

@@ -3,6 +3,7 @@
 
 #include "view/pdu/identify.h"
 
+#include "host/live.h"
 #include "view/title.h"
 
 /* The title of an unmatched response lists its candidate APIs only if there are at most this many. */
@@ -18,6 +19,8 @@ static void identify_unmatched(struct kafka_pdu_view *view)
         kafka_text_string(&view->title, "Response (no such request)");
     } else if (view->show.pdu->is_early) {
         kafka_text_string(&view->title, "Response (captured before its request)");
+    } else if (kafka_capture_is_growing()) {
+        kafka_text_string(&view->title, "Response (not paired)");
     } else {
         kafka_text_string(&view->title, "Response (request not captured)");
     }

@@ -9,6 +9,7 @@
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "view/item/string_fields.h"
+#include "host/live.h"
 #include "host/value_items.h"
 #include "view/analysis/unanswered.h"
 #include "view/analysis/identity.h"
@@ -85,8 +86,8 @@ bool kafka_request_is_unanswered(const struct kafka_pdu_view *view)
 {
     const struct kafka_exchange *exchange = view->show.pdu->exchange;
 
-    return view->show.pinfo->fd->visited && view->show.is_request && exchange != NULL &&
-           exchange->response_frame == 0 && exchange->expects_response;
+    return view->show.is_request && exchange != NULL && kafka_awaits_response(exchange) &&
+           kafka_is_final_pass(view->show.pinfo);
 }
 
 /* Returns the response to the request if it has a length that is too large, and was therefore never completed. */
@@ -109,8 +110,7 @@ static void show_request_links(struct kafka_pdu_view *view)
         return;
     }
     kafka_pdu_show_state(view, exchange);
-    /* The response frame is known only after the first pass. */
-    if (!view->show.pinfo->fd->visited) {
+    if (!kafka_knows_outcome(view->show.pinfo, exchange)) {
         return;
     }
     const struct kafka_overlong *overlong = find_overlong_response(view);
@@ -126,7 +126,7 @@ static void show_request_links(struct kafka_pdu_view *view)
         kafka_unanswered_show_partial(&view->show, exchange->partial_response);
     } else if (kafka_request_is_unanswered(view)) {
         kafka_unanswered_show(&view->show);
-    } else if (!exchange->expects_response && response_frame == 0) {
+    } else if (!exchange->expects_response && response_frame == 0 && kafka_is_final_pass(view->show.pinfo)) {
         kafka_unanswered_show_rejection(&view->show);
     }
 }

@@ -5,6 +5,7 @@
 
 #include "history/close.h"
 #include "host/escape.h"
+#include "host/live.h"
 #include "host/tree.h"
 #include "net/copies.h"
 #include "view/item/expert.h"
@@ -31,7 +32,7 @@ void kafka_request_start_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tre
                               const struct kafka_request_start *start)
 {
     const struct kafka_close_info closed = kafka_tcp_close_info(start->connection);
-    bool is_interrupted = pinfo->fd->visited && kafka_is_interrupted(start->exchange, start->connection);
+    bool is_interrupted = kafka_is_final_pass(pinfo) && kafka_is_interrupted(start->exchange, start->connection);
     const char *ending = is_interrupted ? wmem_strdup_printf(pinfo->pool, ", connection %s by the %s",
                                                              closed.description, kafka_close_side(&closed))
                                         : "";

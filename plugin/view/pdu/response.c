@@ -8,6 +8,7 @@
 #include "net/time.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
+#include "host/live.h"
 #include "host/value_items.h"
 #include "view/analysis/times.h"
 #include "view/message.h"
@@ -148,6 +149,9 @@ static void show_unmatched_response(struct kafka_pdu_view *view, proto_item *id,
 
     if (view->show.pdu->has_wrong_id) {
         show_wrong_id(view, id);
+    }
+    /* While the capture grows, the request may yet be captured out of order. */
+    if (view->show.pdu->has_wrong_id || kafka_capture_is_growing()) {
         kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing, "Not paired with a request");
     } else {
         kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing,

@@ -5,6 +5,7 @@
 #include "history/records/entries.h"
 #include "host/preferences.h"
 #include "view/capture.h"
+#include "view/packet.h"
 #include "host/value_names.h"
 
 /* Bytes per packet that Info may decompress to count the records of compacted batches and legacy wrappers. */
@@ -17,7 +18,7 @@ const struct kafka_record_set *kafka_status_find_set(struct kafka_show *show, si
         struct kafka_decoded *message = kafka_decoded_new(
             show->pinfo->pool, kafka_capture, &(struct kafka_frame_time){show->pinfo->num, show->pinfo->abs_ts});
         message->exchange = show->pdu->exchange;
-        message->is_later_pass = show->pinfo->fd->visited;
+        message->has_outcome = kafka_knows_outcome(show->pinfo, message->exchange);
         message->info.api_key = show->api_key;
         message->info.is_request = show->is_request;
         message->info.body = (struct kafka_body){

@@ -8,8 +8,9 @@
 
 #include "analyzer/report/gui/dialogs.h"
 
-#include "host/process.h"
+#include "host/live.h"
 #include "containers/hash.h"
+#include "analyzer/report/gui/retap.h"
 #include "analyzer/report/inferences.h"
 #include "analyzer/report/output/window.h"
 
@@ -21,8 +22,7 @@ struct menu_item {
     struct kafka_table_run *run; /* NULL between passes */
     void *dialog;                /* identifies the dialog that was filled last; NULL if it received no message */
     GHashTable *retained;        /* dialog → stat_tap_table, which Wireshark still reads for sorting and copying */
-    uint32_t frame;
-    uint32_t last_frame;
+    struct kafka_retap retap;
     bool is_listening;
 };
 
@@ -97,9 +97,9 @@ static void show_run(struct menu_item *item)
 {
     struct kafka_table_run *run = item->run;
 
-    kafka_run_finish(run, NULL);
-    if (run->error != NULL) {
-        KAFKA_WARN(&run->warnings, "failed", "the table failed", .detail = run->error);
+    kafka_retap_finish(&item->retap, run);
+    if (kafka_capture_is_growing()) {
+        kafka_retap_note_range(&item->retap, run);
     }
     if (run->writer->is_full) {
         KAFKA_WARN(&run->warnings, "row-limit", "only the first {count} rows are shown",
@@ -116,12 +116,15 @@ static void show_run(struct menu_item *item)
     discard_run(item);
 }
 
-static void advance(struct menu_item *item, uint32_t frame)
+/* Returns whether the dialog covers the frame. */
+static bool advance(struct menu_item *item, uint32_t frame)
 {
-    if (frame < item->frame) {
+    enum kafka_retap_step step = kafka_retap_advance(&item->retap, frame);
+
+    if (step == KAFKA_RETAP_RESTARTED) {
         discard_run(item);
     }
-    item->frame = frame;
+    return step != KAFKA_RETAP_OUTSIDE;
 }
 
 static tap_packet_status on_message(void *data, packet_info *pinfo, epan_dissect_t *edt _U_, const void *message,
@@ -130,7 +133,9 @@ static tap_packet_status on_message(void *data, packet_info *pinfo, epan_dissect
     const stat_data_t *listener = data;
     struct menu_item *item = (struct menu_item *)listener->stat_tap_data;
 
-    advance(item, pinfo->num);
+    if (!advance(item, pinfo->num)) {
+        return TAP_PACKET_DONT_REDRAW;
+    }
     if (item->run == NULL) {
         start_run(item);
     }
@@ -144,8 +149,8 @@ static tap_packet_status on_frame(void *data, packet_info *pinfo, epan_dissect_t
 {
     struct menu_item *item = data;
 
-    advance(item, pinfo->num);
-    if (item->run != NULL && pinfo->num == item->last_frame) {
+    (void)advance(item, pinfo->num);
+    if (item->run != NULL && pinfo->num == item->retap.last_frame) {
         show_run(item);
     }
     return TAP_PACKET_DONT_REDRAW;
@@ -164,14 +169,13 @@ static void on_fill(stat_tap_table_ui *ui)
         g_array_set_size(ui->tables, last);
     }
     free_stat_tables(ui);
-    if (!kafka_gui_frame_count(&item->last_frame)) {
-        show_warning((void *)"this version of Wireshark cannot show the table; use tshark", ui);
+    if (!kafka_retap_begin(&item->retap)) {
+        struct kafka_warning warning = {.message = "this version of Wireshark cannot show the table; use tshark"};
+        show_warning(&warning, ui);
     }
-    item->frame = 0;
     item->dialog = NULL;
     /* Start now, so that there are warnings even if no message arrives. */
     discard_run(item);
-    kafka_forget_inferences();
     start_run(item);
     if (!item->is_listening) {
         item->is_listening =

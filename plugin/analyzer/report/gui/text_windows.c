@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A window is a snapshot: it is created after a pass over the packets and refers to no capture state. During the pass,
- * Wireshark handles events, so the user can stop it or close the file, and a live capture can deliver new packets.
+ * Wireshark handles events, so the user can stop it or close the file.
  */
 #include "compat.h"
 
@@ -11,8 +11,8 @@
 #include <epan/stat_tap_ui.h>
 #include <epan/tap.h>
 
-#include "host/process.h"
-#include "analyzer/report/inferences.h"
+#include "host/live.h"
+#include "analyzer/report/gui/retap.h"
 #include "analyzer/report/overview/findings.h"
 #include "analyzer/report/tables/tables.h"
 
@@ -25,8 +25,7 @@
 
 struct pass {
     struct kafka_table_run *run; /* NULL once the pass is complete or has failed */
-    uint32_t frame;
-    uint32_t last_frame;
+    struct kafka_retap retap;
     GString *text;      /* empty unless the pass is complete */
     GPtrArray *filters; /* for each finding, its evidence or NULL */
 };
@@ -55,12 +54,12 @@ static void complete(struct pass *pass)
     struct kafka_table_run *run = pass->run;
     GString *notes = g_string_new(NULL);
 
-    kafka_run_finish(run, NULL);
-    if (run->error != NULL) {
-        KAFKA_WARN(&run->warnings, "failed", "the table failed", .detail = run->error);
+    if (kafka_live_needs_reload()) {
+        KAFKA_WARN(&run->warnings, "legend", "the packet list is out of date",
+                   "reload it with View \xe2\x86\x92 Reload");
     }
-    KAFKA_NOTE(&run->warnings, "legend", "this window covers frames 1 to {count} and is not updated",
-               .count = pass->last_frame);
+    kafka_retap_finish(&pass->retap, run);
+    kafka_retap_note_range(&pass->retap, run);
     for (const GSList *node = run->warnings.items; node != NULL; node = node->next) {
         const struct kafka_warning *warning = node->data;
         if (warning->is_note) {
@@ -81,7 +80,7 @@ static tap_packet_status on_message(void *data, packet_info *pinfo, epan_dissect
 {
     const struct pass *pass = *(struct pass **)data;
 
-    if (pass->run != NULL && pinfo->num <= pass->last_frame) {
+    if (pass->run != NULL && pinfo->num <= pass->retap.last_frame) {
         kafka_run_feed(pass->run, message);
     }
     return TAP_PACKET_DONT_REDRAW;
@@ -92,15 +91,12 @@ static tap_packet_status on_frame(void *data, packet_info *pinfo, epan_dissect_t
 {
     struct pass *pass = data;
 
-    if (pass->run == NULL || pinfo->num > pass->last_frame) {
-        return TAP_PACKET_DONT_REDRAW;
+    if (kafka_retap_advance(&pass->retap, pinfo->num) == KAFKA_RETAP_RESTARTED) {
+        discard_run(pass);
     }
-    if (pinfo->num < pass->frame) {
-        discard_run(pass); /* another pass has started */
-    } else if (pinfo->num == pass->last_frame) {
+    if (pass->run != NULL && pinfo->num == pass->retap.last_frame) {
         complete(pass);
     }
-    pass->frame = pinfo->num;
     return TAP_PACKET_DONT_REDRAW;
 }
 
@@ -111,11 +107,11 @@ static void run_pass(const funnel_ops_t *gui, struct pass *pass)
         g_string_printf(pass->text, "Invalid options: %s", pass->run->error);
         return;
     }
-    if (!kafka_gui_frame_count(&pass->last_frame)) {
+    if (!kafka_retap_begin(&pass->retap)) {
         g_string_assign(pass->text, "This version of Wireshark cannot fill the window; use tshark.");
         return;
     }
-    if (pass->last_frame == 0) {
+    if (pass->retap.last_frame == 0) {
         g_string_assign(pass->text, "No packets are loaded. Open a capture, then open this window again.");
         return;
     }
@@ -129,7 +125,6 @@ static void run_pass(const funnel_ops_t *gui, struct pass *pass)
     }
     error = register_tap_listener("frame", pass, NULL, TL_REQUIRES_NOTHING, NULL, on_frame, NULL, NULL);
     g_assert(error == NULL);
-    kafka_forget_inferences();
     kafka_run_start(pass->run, NULL, NULL);
     current_pass = pass;
     gui->retap_packets(gui->ops_id);
@@ -181,8 +176,9 @@ static void add_button(funnel_text_window_t *window, const char *label, int widt
 static void add_buttons(funnel_text_window_t *window, const struct pass *pass)
 {
     const GPtrArray *filters = pass->filters;
-    bool has_several = filters->len > 1;
-    int width = BUTTON_ROW_WIDTH / (int)(filters->len + has_several + 1) - BUTTON_BORDER;
+    /* No packet has the field kafka.finding while the capture grows. */
+    bool has_show_all = filters->len > 1 && !kafka_capture_is_growing();
+    int width = BUTTON_ROW_WIDTH / (int)(filters->len + has_show_all + 1) - BUTTON_BORDER;
 
     for (unsigned i = 0; i < filters->len; i++) {
         char label[32];
@@ -191,7 +187,7 @@ static void add_buttons(funnel_text_window_t *window, const struct pass *pass)
             add_button(window, label, width, on_show, filters->pdata[i]);
         }
     }
-    if (has_several) {
+    if (has_show_all) {
         add_button(window, "Show All", width, on_show, "kafka.finding");
     }
     add_button(window, "Copy", width, on_copy, pass->text->str);
@@ -248,6 +244,9 @@ static void on_cleanup(void)
 /* Not part of the cleanup, which also runs at exit, when the windows have been destroyed without notice. */
 static void on_new_capture(void)
 {
+    if (kafka_live_is_renewing()) {
+        return;
+    }
     for (const GSList *node = current_windows; node != NULL; node = node->next) {
         funnel_get_funnel_ops()->prepend_text(
             node->data, "OUT OF DATE: the capture was reloaded or replaced, so the buttons no longer work. Open this "

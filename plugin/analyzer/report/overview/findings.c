@@ -6,6 +6,7 @@
 
 #include "analyzer/findings/backlog.h"
 #include "analyzer/findings/findings.h"
+#include "host/live.h"
 #include "host/process.h"
 #include "host/preferences.h"
 #include "analyzer/report/coverage.h"
@@ -110,7 +111,8 @@ struct findings {
     wmem_allocator_t *scopes[2]; /* of the latest evaluation and the one before */
     wmem_array_t *selected;      /* struct kafka_finding * that pass the filter */
     uint64_t tapped;
-    uint64_t hidden; /* findings, by the filter */
+    uint64_t hidden;    /* findings, by the filter */
+    uint64_t untracked; /* as in struct kafka_finding_report */
     bool is_log;
     bool has_rows;
     bool has_details; /* in the latest row */
@@ -320,10 +322,14 @@ static struct kafka_finding_report evaluate(struct kafka_table_run *run, const s
     wmem_free_all(scope);
     state->scopes[1] = state->scopes[0];
     state->scopes[0] = scope;
-    const struct kafka_finding_report detected =
-        kafka_findings_report(history->findings, scope,
-                              (struct kafka_findings_request){run->options[OPTION_CONTENTS].number == 0,
-                                                              run->options[OPTION_MERGE].number == 0, !is_last});
+    const struct kafka_findings_request request = {
+        .omits_contents = run->options[OPTION_CONTENTS].number == 0,
+        .keeps_similar = run->options[OPTION_MERGE].number == 0,
+        .is_interim = !is_last,
+        .is_preview = kafka_capture_is_growing(),
+    };
+    const struct kafka_finding_report detected = kafka_findings_report(history->findings, scope, request);
+    state->untracked = detected.untracked;
     kafka_finding_selection_resolve(state->selection, scope);
     state->result.selection = is_filtered ? state->selection : NULL;
     state->result.focus = kafka_focus_new(scope, detected.measurements, &run->topic, run->group);
@@ -357,6 +363,7 @@ static void append_count(GString *list, uint64_t count, const char *noun, const 
 /* Lists what may hide a finding. The warnings give the reasons and remedies. */
 static const char *list_gaps(const struct kafka_table_run *run, const struct kafka_history *history)
 {
+    const struct findings *state = run->state;
     GString *list = g_string_new(NULL);
     const struct kafka_omission *entries = run->scan.entries;
     const struct kafka_coverage coverage = kafka_coverage_counts(KAFKA_SINCE_RESET);
@@ -376,7 +383,7 @@ static const char *list_gaps(const struct kafka_table_run *run, const struct kaf
     append_count(list, entries[KAFKA_READ_TRUNCATED].count + entries[KAFKA_READ_OVERSIZED].count, "unread batch", "es");
     append_count(list, history->findings_unchecked.count, "unchecked payload", "s");
     append_count(list, kafka_backlogs_count_late_names(history), "late topic name", "s");
-    append_count(list, history->findings_dropped, "untracked item", "s");
+    append_count(list, MAX(state->untracked, history->findings_dropped), "untracked item", "s");
     const char *text = list->len > 0 ? wmem_strdup(run->scope, list->str) : NULL;
     g_string_free(list, TRUE);
     return text;
@@ -495,7 +502,7 @@ static void warn(struct kafka_table_run *run, const struct kafka_history *histor
                "add the names to the kafka.topic_ids preference", .count = late_names, .unit = "topics");
     KAFKA_WARN(&run->warnings, "detector-limits",
                "{count} item{|s} exceeded the detectors' limits, so findings may be missing",
-               "split the capture by host", .count = history->findings_dropped, .unit = "items");
+               "split the capture by host", .count = state->untracked, .unit = "items");
 }
 
 static bool is_unreadable(void)
