@@ -20,7 +20,7 @@ kafka-pcap with pip, in build/venv/. Tests that this machine cannot run are skip
   -R REGEX     run only matching tests, for example -R pytest-stream-framing (see ctest --help)
   --help       show this help
 
-  KAFKA_SLOW=1        add the slow tests, including those that install Chromium and open reports in it
+  KAFKA_SLOW=1        add the slow tests, including those that install and run Chromium and the Wireshark GUI
   KAFKA_SWEEPS=1      add the slow tests and the repetitions on many inputs
   KAFKA_STRICT=1      fail on a compiler warning, or if this machine cannot run a test
   KAFKA_SKIP_PCAP=1   omit the tests of kafka-pcap, as --quick and --sanitize do
@@ -117,6 +117,7 @@ else
     check_dependencies
 fi
 try_to_install "${TEST_PACKAGES[@]}"
+[ "${KAFKA_SLOW:-}" != 1 ] || [ $dir = build-asan ] || try_to_install "${GUI_PACKAGES[@]}"
 pkg-config --exists cmocka || skip "the unit tests" "they need cmocka"
 prepare_python_suites
 

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 
 export KAFKA_SWEEPS=1 KAFKA_STRICT=1
 
-CHECKS=(sweeps tidy windows schema conformance avro protobuf transport rejections record replay redact sanitizers
+CHECKS=(sweeps gui tidy windows schema conformance avro protobuf transport rejections record replay redact sanitizers
     fuzz container sudo bullseye trixie forky)
 
 usage() {
@@ -18,6 +18,7 @@ Usage: scripts/extended-tests.sh [CHECK]...
 Runs the given checks (default: all) and stops at the first failure. Missing packages are installed with apt-get.
 
   sweeps        all tests, including those marked "sweep", which ./test.sh omits; needs root
+  gui           live captures in the real Wireshark, on a virtual display
   tidy          clang-tidy, with the static analyzer at its full depth
   windows       cross-compile for Windows and Wireshark 4.4
   schema        regenerate the schema from Kafka's released jars and compare it with schema/
@@ -56,6 +57,9 @@ run_check() {
     case $1 in
         sweeps)
             ./test.sh
+            ;;
+        gui)
+            ./test.sh -R '^pytest-gui$'
             ;;
         tidy)
             install_packages "${TEST_PACKAGES[@]}"

@@ -9,6 +9,7 @@ TOOLCHAIN_PACKAGES=(
     libxxhash-dev)
 BUILD_PACKAGES=("${TOOLCHAIN_PACKAGES[@]}" tshark wireshark-dev libwireshark-dev)
 TEST_PACKAGES=(libcmocka-dev python3-pytest jq xxd)
+GUI_PACKAGES=(wireshark xvfb openbox xdotool xclip fonts-dejavu-core)
 FUZZ_PACKAGES=(clang libclang-rt-14-dev)
 RECORD_PACKAGES=(iproute2 kcat openssl)
 BOOTSTRAP_PACKAGES=(git mmdebstrap debian-archive-keyring) # for run-in-chroot.sh

@@ -181,6 +181,10 @@ foreach(directory IN LISTS KAFKA_PYTHON_DIRS)
     if(name STREQUAL "kafka_pcap-browser" AND NOT "$ENV{KAFKA_SLOW}" STREQUAL "1")
         continue()
     endif()
+    # The GUI is not built with the sanitizers, and leaks memory at exit.
+    if(name STREQUAL "gui" AND (KAFKA_SANITIZE OR NOT "$ENV{KAFKA_SLOW}" STREQUAL "1"))
+        continue()
+    endif()
     # List the files, because a subdirectory is a separate suite.
     file(GLOB sources "${directory}/test_*.py")
     kafka_add_pytest(pytest-${name} "${python}" "python;${layer}" ${sources})
