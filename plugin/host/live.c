@@ -3,8 +3,8 @@
  * The state comes from Wireshark's capture_file. It has `read_lock` set during each pass over a file, but not while it
  * appends the packets of a live capture, which is how a listener on the "frame" tap recognizes one.
  *
- * The end of a live capture starts a timer in GLib's main loop, which Wireshark runs. The timer has the packets
- * dissected again, which is the only way to renew the rows' colors. That evaluates the display filter in a first pass,
+ * The end of a live capture starts a timer in GLib's main loop, which Wireshark runs. The timer redissects the
+ * packets, which is the only way to renew the rows' colors. That evaluates the display filter in a first pass,
  * so the timer then applies the filter once more. A ring buffer, Restart and Quit close the file before the timer
  * fires, which cancels it.
  */
@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include <epan/funnel.h>
+#include <epan/prefs.h>
 #include <epan/tap.h>
 
 #if __has_include(<epan/cfile.h>)
@@ -22,9 +23,13 @@
 #endif
 
 #include "host/process.h"
+#include "host/tree.h"
 
 /* The packet list is renewed only if that is expected to take no longer than this, in microseconds. */
 #define MAX_RENEWAL_TIME (4 * G_TIME_SPAN_SECOND)
+
+/* The time assumed for a packet whose dissection could not be timed, in microseconds. */
+#define TYPICAL_PACKET_TIME 10
 
 /* How often the renewal checks whether Wireshark is ready for its next step. */
 #define RENEWAL_INTERVAL_MS 50
@@ -47,6 +52,7 @@ enum renewal {
 static struct capture {
     bool is_live;   /* it has received packets live, and has not stopped */
     bool has_ended; /* its last packet has been read */
+    bool has_hidden_minimap;
     enum renewal renewal;
     unsigned renewal_timer; /* ID of a GSource, or 0 */
     unsigned packet_source; /* ID of the GSource on which dumpcap announces packets, or 0 */
@@ -90,6 +96,20 @@ bool kafka_capture_is_growing(void)
 
     /* The state alone is not enough, because Wireshark also sets it while it rereads a file that it has just saved. */
     return file != NULL && file->state == FILE_READ_IN_PROGRESS && !capture.has_ended;
+}
+
+bool kafka_is_final_pass(const packet_info *pinfo)
+{
+    const capture_file *file = gui_file();
+    bool is_redissecting = file != NULL && file->redissecting;
+
+    return pinfo->fd->visited && !is_redissecting && !kafka_capture_is_growing();
+}
+
+bool kafka_is_final_pass_or_retap(packet_info *pinfo)
+{
+    /* Rows are drawn during a pause too, but without taps. */
+    return kafka_is_final_pass(pinfo) || (kafka_live_is_paused() && !kafka_is_preparatory_pass(pinfo));
 }
 
 bool kafka_gui_frame_count(uint32_t *count)
@@ -171,6 +191,21 @@ static void announce_completion(void)
     }
 }
 
+/* The minimap in the scroll bar colors rows while they are being redissected, and Wireshark would keep those colors. */
+static void hide_minimap(void)
+{
+    capture.has_hidden_minimap = prefs.gui_packet_list_show_minimap;
+    prefs.gui_packet_list_show_minimap = false;
+}
+
+static void restore_minimap(void)
+{
+    if (capture.has_hidden_minimap) {
+        capture.has_hidden_minimap = false;
+        prefs.gui_packet_list_show_minimap = true;
+    }
+}
+
 /* Uses the filter that is in effect, because the filter bar may hold text that the user has not applied. */
 static void apply_filter_again(const funnel_ops_t *gui, const capture_file *file)
 {
@@ -194,6 +229,7 @@ static gboolean advance_renewal(void *context _U_)
         gui->redissect_packets(gui->ops_id);
     } else if (capture.renewal == RENEWAL_STARTED) {
         capture.renewal = RENEWAL_NONE;
+        restore_minimap(); /* The redissection may not have reached the last frame. */
         apply_filter_again(gui, file);
     }
     if (capture.renewal == RENEWAL_REQUESTED) {
@@ -203,7 +239,7 @@ static gboolean advance_renewal(void *context _U_)
     return G_SOURCE_REMOVE;
 }
 
-/* Notes the source of a live packet, and adds the time since the previous packet of the same batch to the total. */
+/* Notes the source of a live packet, and adds its time to the total. Only those within a batch can be timed. */
 static void track_live_packet(void)
 {
     GSource *source = g_main_current_source();
@@ -214,9 +250,8 @@ static void track_live_packet(void)
         return;
     }
     int64_t batch_time = g_source_get_time(source);
-    if (batch_time == capture.batch_time) {
-        capture.first_pass_time += now - capture.frame_time;
-    }
+    bool starts_batch = batch_time != capture.batch_time;
+    capture.first_pass_time += starts_batch ? TYPICAL_PACKET_TIME : now - capture.frame_time;
     capture.packet_source = g_source_get_id(source);
     capture.batch_time = batch_time;
     capture.frame_time = now;
@@ -236,6 +271,7 @@ static tap_packet_status on_frame(void *context _U_, packet_info *pinfo, epan_di
             track_live_packet();
         }
     } else if (file->redissecting && pinfo->num == file->count) {
+        restore_minimap();
         announce_completion();
     }
     return TAP_PACKET_DONT_REDRAW;
@@ -284,10 +320,12 @@ static void on_cleanup(void)
 
     kafka_live_resume();
     if (is_closing) {
+        restore_minimap();
         g_clear_handle_id(&capture.renewal_timer, g_source_remove);
         capture = (struct capture){0};
     } else if (capture.renewal == RENEWAL_REQUESTED) {
         capture.renewal = RENEWAL_STARTED;
+        hide_minimap();
     } else if (capture.renewal_timer == 0) {
         capture.renewal = RENEWAL_NONE;
     }

@@ -195,10 +195,10 @@ int kafka_dissect_tcp(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, void 
 }
 
 /* Returns whether this pass shows the request as complete, because only its length is too large. */
-static bool is_shown_whole(const packet_info *pinfo, const struct kafka_request_start *start)
+static bool is_shown_whole(packet_info *pinfo, const struct kafka_request_start *start)
 {
     const struct kafka_overlong *overlong =
-        kafka_is_final_pass(pinfo) ? kafka_find_overlong(start->connection, true) : NULL;
+        kafka_is_final_pass_or_retap(pinfo) ? kafka_find_overlong(start->connection, true) : NULL;
 
     return overlong != NULL && overlong->pdu.exchange == start->exchange;
 }

@@ -291,7 +291,7 @@ static bool revisit(struct kafka_call *segment)
         }
     }
     const struct kafka_overlong *overlong =
-        kafka_is_final_pass(segment->pinfo) ? kafka_find_overlong(connection, segment->to_broker) : NULL;
+        kafka_is_final_pass_or_retap(segment->pinfo) ? kafka_find_overlong(connection, segment->to_broker) : NULL;
     if (overlong != NULL && overlong->pdu.frame == frame_number && ends_in_segment(&overlong->pdu, segment)) {
         show_stored(segment, &overlong->pdu);
     }

@@ -145,7 +145,7 @@ struct kafka_connection *kafka_connection_get(packet_info *pinfo)
 
 bool kafka_knows_outcome(const packet_info *pinfo, const struct kafka_exchange *exchange)
 {
-    bool is_open = exchange != NULL && (kafka_awaits_response(exchange) || exchange->partial_response != NULL);
+    bool is_open = exchange != NULL && (exchange->response_frame == 0 || exchange->partial_response != NULL);
 
     return is_open ? kafka_is_final_pass(pinfo) : pinfo->fd->visited;
 }

@@ -36,7 +36,7 @@ static inline const struct kafka_authentication *kafka_get_authentication(const 
 }
 
 /*
- * Returns whether this pass knows what became of a request: its whole response, or that there is none. `exchange` may
+ * Returns whether this pass knows the outcome of a request: its whole response, or that there is none. `exchange` may
  * be NULL.
  */
 bool kafka_knows_outcome(const packet_info *pinfo, const struct kafka_exchange *exchange);

@@ -99,6 +99,26 @@ def test_list_after_stop_is_that_of_the_file(desktop: Desktop, name: str, final_
         assert shown == expected
 
 
+@pytest.mark.sweep
+def test_colors_after_a_long_renewal(desktop: Desktop, scratch: Path) -> None:
+    """A script makes the renewal take two seconds, during which Wireshark repaints its window."""
+    records = pcap_records(LOST)
+    expected = saved_list(desktop, records)
+    delay = f"""
+        local seen = {{}}
+        function probe.dissector(_, packet)
+            local start = os.clock()
+            while seen[packet.number] and not packet.visited and os.clock() < start + {2 / len(records)} do end
+            seen[packet.number] = true
+        end"""
+    with LiveCapture(desktop, records, lua(scratch, delay)) as gui:
+        gui.send()
+        gui.wait_for_rows(len(records))
+        gui.stop()
+        wait_for("the renewal", gui.has_red_light)
+        assert poll(gui.packet_list, lambda shown: shown == expected) == expected
+
+
 def test_active_filter_is_applied_again(desktop: Desktop) -> None:
     with LiveCapture(desktop, pcap_records(case("live/broker-killed"))) as gui:
         gui.apply_filter("kafka.no_response || frame.number in {1, 66}")

@@ -72,6 +72,16 @@ def test_packets_that_arrive_while_a_window_is_filled(desktop: Desktop, scratch:
 
 
 @pytest.mark.sweep
+def test_message_whose_length_is_too_large(desktop: Desktop) -> None:
+    """Frames 12 and 102 are requests that never reach their declared length."""
+    records = pcap_records(case("live/wrong-length"))
+    with LiveCapture(desktop, records) as gui:
+        gui.send()
+        check_text(gui.read("summary", len(records)), "summary", records)
+        check_table(gui.open("records"), "records", records)
+
+
+@pytest.mark.sweep
 def test_every_window(desktop: Desktop) -> None:
     records = pcap_records(case("drills/broker-killed-below-min-isr"))
     start = len(records) * 3 // 4

@@ -13,6 +13,7 @@ import pytest
 
 from tests.common.cases import case
 from tests.common.gui import wireshark
+from tests.common.manifest import capture
 from tests.common.marks import sweeps
 from tests.common.messages import produce_request, produce_response
 from tests.common.pcap_reader import frames
@@ -60,6 +61,7 @@ def check(path: Path, cuts: range) -> None:
             ("live/wrong-length", 1),
             ("commit-after-timeout", 1),
             ("reset-skips-records", 1),
+            ("peers/acks0-answered", 1),
             ("drills/acks-0-rejected", 3),
         ],
         quick=1,
@@ -70,12 +72,17 @@ def test_no_statement_is_withdrawn(name: str, step: int) -> None:
     check(path, range(1, sum(1 for _ in frames(path)), step))
 
 
+def test_retry_that_is_rejected() -> None:
+    """The retry in frame 51 looks like a duplicate until frame 57."""
+    check(capture("err-4.4-duplicate-batch").path, range(51, 52))
+
+
 def test_response_in_several_segments(scratch: Path) -> None:
-    capture = Capture()
-    connection = Connection(capture).open()
+    pcap = Capture()
+    connection = Connection(pcap).open()
     connection.request(produce_request(1, bytes(Batch())))
     connection.response(produce_response(1), 20)
-    path = capture.write(scratch / "segments.pcap")
-    count = len(capture.frames)
+    path = pcap.write(scratch / "segments.pcap")
+    count = len(pcap.frames)
     check(path, range(1, count))
     assert any(("kafka.record_status", "acknowledged") in packet for packet in statements(path, count))

@@ -32,7 +32,7 @@ wmem_allocator_t *kafka_lru_scope(const struct kafka_lru *map);
 typedef void kafka_lru_destructor(wmem_allocator_t *scope, void *value);
 void kafka_lru_set_destructor(struct kafka_lru *map, kafka_lru_destructor *destroy);
 
-/* Gives a bytewise copy of a value its own copy of what it owns, in `scope`. Needed if a backlog uses such a map. */
+/* Duplicates in `scope` the memory that a shallow copy of a value points to. Needed if a backlog uses such a map. */
 typedef void kafka_lru_copier(wmem_allocator_t *scope, void *value);
 void kafka_lru_set_copier(struct kafka_lru *map, kafka_lru_copier *copy);
 
@@ -64,7 +64,7 @@ struct kafka_preview {
     uint64_t evictions;      /* those that history->findings_dropped would have counted */
 };
 
-/* Gives each copied map its original contents back. */
+/* Restores each copied map. */
 void kafka_preview_undo(const struct kafka_preview *preview);
 
 #endif

@@ -7,6 +7,7 @@
 #include "host/preferences.h"
 #include "host/printed_fields.h"
 #include "host/process.h"
+#include "analyzer/findings/findings.h"
 #include "analyzer/report/inferences.h"
 #include "analyzer/report/names.h"
 #include "analyzer/report/output/cell.h"
@@ -96,6 +97,7 @@ static struct kafka_table_run *start_part(const struct kafka_table_run *run, con
     kafka_arguments_inherit(&part->arguments, &run->arguments);
     part->is_part = true;
     part->is_live = run->is_live;
+    part->is_in_dialog = run->is_in_dialog;
     part->hides_names = run->hides_names;
     start_table(part);
     return part;
@@ -151,6 +153,16 @@ struct kafka_cell kafka_part_cell(const struct kafka_table_run *part, const stru
         g_assert(index < part->table->column_count);
     }
     return row[index];
+}
+
+bool kafka_run_is_filtered(const struct kafka_table_run *run)
+{
+    if (!run->is_in_dialog) {
+        return run->arguments.filter != NULL;
+    }
+    /* The detectors examine all messages, whatever the filter. */
+    const struct kafka_findings *findings = kafka_table_history()->findings;
+    return findings == NULL || run->message_count < kafka_findings_examined(findings)->messages;
 }
 
 bool kafka_run_selects_topics(struct kafka_table_run *run, struct kafka_cell cell)
@@ -214,6 +226,7 @@ static void deliver(struct kafka_table_run *run, const struct kafka_tapped *mess
     } else if (message->request_start != NULL && table->on_request_start != NULL) {
         table->on_request_start(run, message->request_start);
     } else if (message->decoded != NULL && table->on_message != NULL) {
+        run->message_count += message->pdu->kind != KAFKA_PDU_SASL_TOKEN;
         kafka_scan_begin(&run->scan, message);
         table->on_message(run, message);
     }

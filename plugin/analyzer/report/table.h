@@ -108,7 +108,9 @@ struct kafka_table_run {
     nstime_t interval_start;
     bool has_topic_from_path; /* a log file was named after its directory */
     bool is_inapplicable;
-    char *error; /* why the run failed, or NULL; write errors are in writer->error */
+    bool is_in_dialog;      /* set it before starting: the dialog may have a filter, but does not reveal it */
+    uint64_t message_count; /* requests, responses and chunks received */
+    char *error;            /* why the run failed, or NULL; write errors are in writer->error */
 };
 
 /*
@@ -116,6 +118,9 @@ struct kafka_table_run {
  * the run's copy, which may be modified until it is written, or NULL if the table is streaming.
  */
 struct kafka_cell *kafka_run_add_row(struct kafka_table_run *run, const struct kafka_cell *row);
+
+/* For update and finish: returns whether a display filter may have kept messages from the run. */
+bool kafka_run_is_filtered(const struct kafka_table_run *run);
 
 /* These return whether a cell with a topic or a list of them passes topic=, and whether a group passes group=. */
 bool kafka_run_selects_topics(struct kafka_table_run *run, struct kafka_cell cell);

@@ -7,7 +7,9 @@
 #include "history/produce/request.h"
 #include "history/produce/producers.h"
 #include "history/exchange_state.h"
+#include "host/live.h"
 #include "view/capture.h"
+#include "view/packet.h"
 #include "view/item/expert.h"
 #include "view/generated.h"
 #include "host/value_items.h"
@@ -31,8 +33,11 @@ static const char *retry_label(const struct kafka_show *show, const struct kafka
 {
     const struct kafka_produce_outcome outcome = kafka_outcome_find(
         kafka_capture, show->pdu->exchange, kafka_partition_intern(kafka_capture->model->topics, partition));
+    /* In a live capture, the response may yet reject the batch. */
+    bool is_premature = kafka_capture_is_growing() && !kafka_knows_outcome(show->pinfo, show->pdu->exchange);
 
-    return outcome.status == KAFKA_STATUS_DUPLICATE ? "Duplicate of an acknowledged batch" : "Retried batch";
+    return outcome.status == KAFKA_STATUS_DUPLICATE && !is_premature ? "Duplicate of an acknowledged batch"
+                                                                     : "Retried batch";
 }
 
 static void add_expert(struct kafka_show *show, proto_item *item, const struct kafka_batch *batch,

@@ -126,7 +126,7 @@ static void show_request_links(struct kafka_pdu_view *view)
         kafka_unanswered_show_partial(&view->show, exchange->partial_response);
     } else if (kafka_request_is_unanswered(view)) {
         kafka_unanswered_show(&view->show);
-    } else if (!exchange->expects_response && response_frame == 0 && kafka_is_final_pass(view->show.pinfo)) {
+    } else if (!exchange->expects_response && response_frame == 0) {
         kafka_unanswered_show_rejection(&view->show);
     }
 }

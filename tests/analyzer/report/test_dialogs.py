@@ -18,6 +18,7 @@ from tests.common.pcap_reader import frames
 from tests.common.pcap_writer import Capture, Connection
 from tests.common.records import Batch, Record
 from tests.common.tables import run_table, table
+from tests.common.traffic import Client, Topic, Traffic
 from tests.common.tshark import REPO
 
 
@@ -46,8 +47,7 @@ def test_dialog_matches_json(name: str) -> None:
     path = case("drills/broker-frozen") if name == "timeline" else capture("java-4.4-transactions").path
     shown, warnings = dialog(path, name)
     assert shown and not warnings
-    # In a dialog, as with a filter, the times since the last fetch and commit end with the last message.
-    specs = {"topics": "topics,decompress=yes", "records": "records,decode=yes", "consumers": "consumers,kafka"}
+    specs = {"topics": "topics,decompress=yes", "records": "records,decode=yes"}
     spec = specs.get(name, name)
     printed = run_table(path, spec, [], "text", check_stderr=False).text.splitlines()[0].split()
     assert set(printed) <= set(shown[0])
@@ -79,6 +79,15 @@ def test_dialog_matches_json(name: str) -> None:
                 assert (cell, value) == ("all", -1)
             else:
                 assert (cell if isinstance(value, str) else json.loads(cell)) == value
+
+
+def test_idle_time_continues_after_the_last_message(scratch: Path) -> None:
+    traffic = Traffic()
+    Client(traffic, "billing").on(Topic("orders")).fetch(0, bytes(traffic.batch()), 1)
+    traffic.wait(30_000)
+    traffic.connection().send_syn()
+    (row,), _ = dialog(traffic.write(scratch / "outage.pcap"), "consumers")
+    assert row["since_fetch"].startswith("30.0")
 
 
 def test_useful_columns_come_first() -> None:

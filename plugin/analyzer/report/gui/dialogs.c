@@ -70,6 +70,7 @@ static void start_run(struct menu_item *item)
     const char *arguments = item->table->dialog_arguments;
 
     item->run = kafka_run_new(item->table, arguments != NULL ? arguments : "");
+    item->run->is_in_dialog = true;
     kafka_run_start(item->run, &kafka_window_format, NULL);
     select_columns(item->run->writer);
 }

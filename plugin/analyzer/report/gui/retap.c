@@ -32,7 +32,7 @@ void kafka_retap_finish(const struct kafka_retap *retap, struct kafka_table_run 
     if (run->error != NULL) {
         KAFKA_WARN(&run->warnings, "failed", "the table failed", .detail = run->error);
     }
-    /* The pause has ended early. */
+    /* Packets have arrived during the retap if the pause timed out. */
     if (kafka_gui_frame_count(&count) && count > retap->last_frame) {
         KAFKA_WARN(&run->warnings, "legend", "some numbers include frames after {count}", "open this window again",
                    .count = retap->last_frame);

@@ -19,7 +19,8 @@ enum kafka_retap_step {
     KAFKA_RETAP_INSIDE,
 };
 
-/* Call just before Wireshark retaps. Returns false if this version of Wireshark does not tell the number of frames. */
+/* Call just before Wireshark retaps. Returns false if this version of Wireshark does not report the number of frames.
+ */
 bool kafka_retap_begin(struct kafka_retap *retap);
 
 /* Call for each tapped frame, once or several times. Returns how it relates to the retap. */

@@ -55,8 +55,7 @@ static void complete(struct pass *pass)
     GString *notes = g_string_new(NULL);
 
     if (kafka_live_needs_reload()) {
-        KAFKA_WARN(&run->warnings, "legend", "the packet list is out of date",
-                   "reload it with View \xe2\x86\x92 Reload");
+        KAFKA_WARN(&run->warnings, "legend", "the packet list is out of date", "use View \xe2\x86\x92 Reload");
     }
     kafka_retap_finish(&pass->retap, run);
     kafka_retap_note_range(&pass->retap, run);
@@ -112,7 +111,7 @@ static void run_pass(const funnel_ops_t *gui, struct pass *pass)
         return;
     }
     if (pass->retap.last_frame == 0) {
-        g_string_assign(pass->text, "No packets are loaded. Open a capture, then open this window again.");
+        g_string_assign(pass->text, "No packets are loaded. Open this window again when there are some.");
         return;
     }
     /* A listener is identified by its data, so the two need different pointers. */

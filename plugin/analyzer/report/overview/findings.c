@@ -7,7 +7,6 @@
 #include "analyzer/findings/backlog.h"
 #include "analyzer/findings/findings.h"
 #include "host/live.h"
-#include "host/process.h"
 #include "host/preferences.h"
 #include "analyzer/report/coverage.h"
 #include "analyzer/report/decode.h"
@@ -110,9 +109,8 @@ struct findings {
     struct kafka_watch watch;
     wmem_allocator_t *scopes[2]; /* of the latest evaluation and the one before */
     wmem_array_t *selected;      /* struct kafka_finding * that pass the filter */
-    uint64_t tapped;
-    uint64_t hidden;    /* findings, by the filter */
-    uint64_t untracked; /* as in struct kafka_finding_report */
+    uint64_t hidden;             /* findings, by the filter */
+    uint64_t untracked;          /* as in struct kafka_finding_report */
     bool is_log;
     bool has_rows;
     bool has_details; /* in the latest row */
@@ -279,11 +277,10 @@ static void on_message(struct kafka_table_run *run, const struct kafka_tapped *m
 {
     struct findings *state = run->state;
 
-    if (run->arguments.filter != NULL || kafka_has_gui()) {
+    if (run->arguments.filter != NULL || run->is_in_dialog) {
         kafka_finding_selection_add(state->selection, message->pinfo->num, message);
     }
     state->is_log = message->stored != NULL;
-    state->tapped += state->is_log || message->pdu->kind != KAFKA_PDU_SASL_TOKEN;
 }
 
 static void on_tls_failure(struct kafka_table_run *run, const packet_info *pinfo,
@@ -314,10 +311,7 @@ static struct kafka_finding_report evaluate(struct kafka_table_run *run, const s
 {
     struct findings *state = run->state;
     wmem_allocator_t *scope = state->scopes[1];
-    /* A dialog, such as the timeline's, does not reveal its filter. */
-    bool is_filtered = kafka_has_gui() && run->is_part
-                           ? state->tapped < kafka_findings_examined(history->findings)->messages
-                           : run->arguments.filter != NULL;
+    bool is_filtered = kafka_run_is_filtered(run);
 
     wmem_free_all(scope);
     state->scopes[1] = state->scopes[0];

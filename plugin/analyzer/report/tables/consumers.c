@@ -4,7 +4,6 @@
 
 #include "analyzer/report/tables/tables.h"
 
-#include "host/process.h"
 #include "model/clients.h"
 #include "net/connections.h"
 #include "analyzer/report/metering.h"
@@ -113,13 +112,12 @@ static const struct kafka_column columns[COLUMN_COUNT] = {
 
 static const struct kafka_option options[] = {KAFKA_TOPIC_OPTION, KAFKA_GROUP_OPTION, KAFKA_NAMES_OPTION};
 
-/* With a filter, which a dialog does not reveal, the period ends with the last message that passes it. */
+/* With a filter, the period ends with the last message that passes it. */
 static struct kafka_cell time_since(const struct kafka_table_run *run, const struct kafka_occurrences *occurrences)
 {
     const struct kafka_tcp_connections *tcp = kafka_table_history()->tcp;
-    const nstime_t *end = run->arguments.filter != NULL || kafka_has_gui() || !tcp->has_segments
-                              ? &kafka_metering_read(run)->last_time
-                              : &tcp->last_time;
+    const nstime_t *end =
+        kafka_run_is_filtered(run) || !tcp->has_segments ? &kafka_metering_read(run)->last_time : &tcp->last_time;
 
     return kafka_cell_if(occurrences->count > 0,
                          kafka_cell_nanoseconds(MAX(kafka_time_between(&occurrences->last.time, end), 0)));
