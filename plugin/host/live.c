@@ -37,7 +37,7 @@
 /* A pause ends after this time without a tapped frame, in microseconds. */
 #define MAX_IDLE_PAUSE G_TIME_SPAN_SECOND
 
-/* The type of plugin_if_get_capture_file(). */
+/* The type of the function plugin_if_get_capture_file. */
 typedef void *file_getter(void *(*extract)(capture_file *file, void *context), void *context);
 
 enum renewal {
