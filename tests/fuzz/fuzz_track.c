@@ -361,7 +361,7 @@ static void query_message(struct kafka_history *history, const struct kafka_rece
                             : kafka_find_response_body(&message->bytes, api, exchange->api_version, &body))) {
         (void)kafka_walk_partitions(&body, on_leaf, &query);
         struct kafka_decoded *decoded = kafka_decoded_new(history->scope, history, &message->arrival.last);
-        decoded->is_later_pass = is_later_pass;
+        decoded->has_outcome = is_later_pass;
         kafka_decoded_set_pdu(decoded, message->connection, message->pdu, &message->bytes, NULL);
         check_sets(kafka_record_sets(decoded), query.topic);
     }
