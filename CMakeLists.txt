@@ -57,7 +57,29 @@ if(KAFKA_ANALYZER)
     target_link_libraries(kafka_analyzer PUBLIC kafka_history)
 endif()
 
-# The fuzzers need only the libraries above.
+# The dissector plugin. Its fuzz target links it statically.
+set(KAFKA_PLUGIN_TYPE MODULE)
+if(KAFKA_FUZZ)
+    set(KAFKA_PLUGIN_TYPE STATIC)
+endif()
+file(
+    GLOB_RECURSE KAFKA_PLUGIN_SOURCES CONFIGURE_DEPENDS
+    plugin/view/*.c plugin/segment/*.c plugin/stream/*.c plugin/host/*.c)
+add_library(kafka ${KAFKA_PLUGIN_TYPE} plugin/plugin.c ${KAFKA_PLUGIN_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})
+if(KAFKA_ANALYZER)
+    file(GLOB_RECURSE KAFKA_REPORT_SOURCES CONFIGURE_DEPENDS plugin/analyzer/report/*.c)
+    target_sources(
+        kafka PRIVATE
+        plugin/analyzer/marks.c plugin/analyzer/redaction.c plugin/analyzer/register.c ${KAFKA_REPORT_SOURCES})
+    target_link_libraries(kafka PRIVATE kafka_analyzer)
+else()
+    target_sources(kafka PRIVATE plugin/analyzer/disabled.c)
+endif()
+add_dependencies(kafka kafka_schema)
+target_include_directories(kafka SYSTEM PRIVATE cmake/fallback)
+target_compile_definitions(kafka PRIVATE KAFKA_PLUGIN_VERSION="${PROJECT_VERSION}")
+target_link_libraries(kafka PRIVATE kafka_history kafka_compiler kafka_module epan wiretap wsutil PkgConfig::GLIB)
+
 if(NOT KAFKA_FUZZ)
     # Wireshark on macOS looks in "4-6" rather than "4.6". The installer of a release archive handles that itself.
     set(KAFKA_SERIES_DIR "${KAFKA_WIRESHARK_SERIES}")
@@ -65,28 +87,11 @@ if(NOT KAFKA_FUZZ)
         string(REPLACE . - KAFKA_SERIES_DIR "${KAFKA_SERIES_DIR}")
     endif()
 
-    # The dissector plugin. The output directory is laid out for use as WIRESHARK_PLUGIN_DIR.
-    file(
-        GLOB_RECURSE KAFKA_PLUGIN_SOURCES CONFIGURE_DEPENDS
-        plugin/view/*.c plugin/segment/*.c plugin/stream/*.c plugin/host/*.c)
-    add_library(kafka MODULE plugin/plugin.c ${KAFKA_PLUGIN_SOURCES} ${KAFKA_GENERATED_VIEW_SOURCES})
-    if(KAFKA_ANALYZER)
-        file(GLOB_RECURSE KAFKA_REPORT_SOURCES CONFIGURE_DEPENDS plugin/analyzer/report/*.c)
-        target_sources(
-            kafka PRIVATE
-            plugin/analyzer/marks.c plugin/analyzer/redaction.c plugin/analyzer/register.c ${KAFKA_REPORT_SOURCES})
-        target_link_libraries(kafka PRIVATE kafka_analyzer)
-    else()
-        target_sources(kafka PRIVATE plugin/analyzer/disabled.c)
-    endif()
-    add_dependencies(kafka kafka_schema)
+    # The output directory is laid out for use as WIRESHARK_PLUGIN_DIR.
     set_target_properties(
         kafka PROPERTIES
         PREFIX ""
         LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/plugins/${KAFKA_SERIES_DIR}/epan")
-    target_include_directories(kafka SYSTEM PRIVATE cmake/fallback)
-    target_compile_definitions(kafka PRIVATE KAFKA_PLUGIN_VERSION="${PROJECT_VERSION}")
-    target_link_libraries(kafka PRIVATE kafka_history kafka_compiler kafka_module epan wiretap wsutil PkgConfig::GLIB)
 
     # A separate wiretap plugin provides the log segment reader to capinfos, editcap and mergecap, which do not load
     # dissector plugins.

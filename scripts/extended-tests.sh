@@ -31,7 +31,8 @@ Runs the given checks (default: all) and stops at the first failure. Missing pac
   replay        the recipe that produces a capture's records, with a real broker; needs root
   redact        Kafka's classes read the batches of all sample and drill captures after kafka-pcap redact
   sanitizers    all tests under the sanitizers
-  fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120)
+  fuzz          every fuzz target with a random seed (KAFKA_FUZZ_SECONDS per target, default 120); the target for the
+                whole plugin needs Wireshark 4.0, and gets ten times as long
   container     install, test and remove on a minimal Debian bookworm, with Docker's default capabilities; needs root
   sudo          install, test and remove on a minimal Debian trixie, as a user with sudo; needs root
   bullseye      install.sh installs nothing on a minimal Debian bullseye (Wireshark 3.4); needs root

@@ -55,11 +55,21 @@ endif()
 
 if(KAFKA_FUZZ)
     file(GLOB KAFKA_FUZZERS CONFIGURE_DEPENDS fuzz/fuzz_*.c)
+    list(FILTER KAFKA_FUZZERS EXCLUDE REGEX "/fuzz_plugin[.]c$")
     foreach(source IN LISTS KAFKA_FUZZERS)
         get_filename_component(name "${source}" NAME_WE)
         add_executable(${name} "${source}")
         target_link_libraries(${name} PRIVATE kafka_analyzer kafka_compiler -fsanitize=fuzzer)
     endforeach()
+    # This target takes the place of tshark, whose interface to libwireshark changes with each series.
+    if(KAFKA_WIRESHARK_SERIES STREQUAL "4.0")
+        add_executable(
+            fuzz_plugin fuzz/fuzz_plugin.c fuzz/plugin/mutator.c fuzz/plugin/script.c fuzz/plugin/wireshark.c)
+        target_link_libraries(
+            fuzz_plugin PRIVATE kafka kafka_history kafka_compiler epan wiretap ${CMAKE_DL_LIBS} -fsanitize=fuzzer)
+    else()
+        set_target_properties(kafka PROPERTIES EXCLUDE_FROM_ALL ON)
+    endif()
     return()
 endif()
 
@@ -85,6 +95,11 @@ target_link_libraries(fork_server PRIVATE ${CMAKE_DL_LIBS})
 add_library(subtree_types MODULE common/subtree_types.c)
 set_target_properties(subtree_types PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
 target_link_libraries(subtree_types PRIVATE ${CMAKE_DL_LIBS})
+
+# Counts the bytes that Wireshark and the plugin allocate.
+add_library(count_allocations MODULE common/count_allocations.c)
+set_target_properties(count_allocations PROPERTIES PREFIX "" C_VISIBILITY_PRESET default)
+target_link_libraries(count_allocations PRIVATE ${CMAKE_DL_LIBS} PkgConfig::GLIB)
 
 # Preloaded libraries that exercise GUI-only features in tshark: conversation filters, Decode As and table dialogs.
 foreach(name conversation_filters decode_as gui_state gui_stub two_dialogs)
@@ -115,7 +130,8 @@ set(KAFKA_TEST_ENVIRONMENT
     "PYTHONPYCACHEPREFIX=${CMAKE_BINARY_DIR}/pycache")
 if(KAFKA_SANITIZE)
     # tshark is not built with AddressSanitizer, so the runtime must be preloaded. Leaks in tshark itself are
-    # suppressed. The extcap programs are disabled because they hang under the preloaded runtime.
+    # suppressed. The extcap programs are disabled because they hang under the preloaded runtime. The override gives
+    # each of Wireshark's allocations its own block; otherwise an overrun stays inside a larger one, and is not seen.
     execute_process(
         COMMAND "${CMAKE_C_COMPILER}" -print-file-name=libasan.so
         OUTPUT_VARIABLE KAFKA_ASAN_RUNTIME OUTPUT_STRIP_TRAILING_WHITESPACE)
@@ -124,7 +140,7 @@ if(KAFKA_SANITIZE)
     string(
         CONCAT KAFKA_TSHARK_ENV
         "LD_PRELOAD=${KAFKA_ASAN_RUNTIME} ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1 "
-        "UBSAN_OPTIONS=print_stacktrace=1 "
+        "UBSAN_OPTIONS=print_stacktrace=1 WIRESHARK_DEBUG_WMEM_OVERRIDE=simple "
         "LSAN_OPTIONS=\"suppressions='${CMAKE_CURRENT_SOURCE_DIR}/common/leaks.supp':print_suppressions=0\" "
         "WIRESHARK_EXTCAP_DIR='${KAFKA_NO_EXTCAP}'")
     list(APPEND KAFKA_TEST_ENVIRONMENT "KAFKA_TSHARK_ENV=${KAFKA_TSHARK_ENV}" "KAFKA_TIME_FACTOR=6")

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Reads TCP segments from an optionally gzipped pcap or pcapng file, independently of Wireshark."""
+"""Reads TCP segments from an optionally compressed pcap or pcapng file, independently of Wireshark."""
 
 import gzip
 import ipaddress
+import lzma
 import struct
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-ETHERNET, LINUX_SLL2 = 1, 276
+ETHERNET, RAW_IP, LINUX_SLL2 = 1, 101, 276
 SYN, ACK = 2, 16
 
 
@@ -27,6 +28,7 @@ class Segment:
     source: tuple[str, int]
     target: tuple[str, int]
     seq: int
+    ack: int
     flags: int
     payload: bytes  # captured bytes only
     wire_length: int  # payload length before truncation
@@ -36,6 +38,8 @@ def frames(path: Path) -> Iterator[Frame]:
     raw = path.read_bytes()
     if raw[:2] == b"\x1f\x8b":
         raw = gzip.decompress(raw)
+    elif path.suffix == ".xz":
+        raw = lzma.decompress(raw)
     magic = raw[:4]
     if magic == b"\x0a\x0d\x0d\x0a":
         yield from _pcapng_frames(raw)
@@ -44,9 +48,12 @@ def frames(path: Path) -> Iterator[Frame]:
 
 
 def _ethernet_frame(link_type: int, number: int, time_ns: int, wire_length: int, data: bytes) -> Frame:
-    """Returns a frame with an Ethernet header, which replaces the 20-byte header of `tcpdump -i any`."""
+    """Returns a frame with an Ethernet header, which also replaces the 20-byte header of `tcpdump -i any`."""
     if link_type == LINUX_SLL2:
         return Frame(number, time_ns, wire_length - 6, bytes(12) + data[:2] + data[20:])
+    if link_type == RAW_IP:
+        ether_type = b"\x08\x00" if data[0] >> 4 == 4 else b"\x86\xdd"
+        return Frame(number, time_ns, wire_length + 14, bytes(12) + ether_type + data)
     if link_type != ETHERNET:
         raise ValueError(f"link type {link_type} is not supported")
     return Frame(number, time_ns, wire_length, data)
@@ -134,7 +141,7 @@ def _segment(frame: Frame) -> Segment | None:
         tcp = 14 + 40
     else:
         return None
-    source_port, target_port, seq = struct.unpack_from(">HHI", data, tcp)
+    source_port, target_port, seq, ack = struct.unpack_from(">HHII", data, tcp)
     header = (data[tcp + 12] >> 4) * 4
     wire = ip_payload - header
     source, target = (str(ipaddress.ip_address(address)) for address in addresses)
@@ -144,6 +151,7 @@ def _segment(frame: Frame) -> Segment | None:
         source=(source, source_port),
         target=(target, target_port),
         seq=seq,
+        ack=ack,
         flags=data[tcp + 13],
         payload=data[tcp + header : tcp + header + wire],
         wire_length=wire,

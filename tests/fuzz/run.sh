@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Runs each fuzz target for a fixed time: run.sh [SECONDS [BUILD_DIR]]
+# Runs each fuzz target for a fixed time, and fuzz_plugin for ten times as long: run.sh [SECONDS [BUILD_DIR]]
 # Reproducible mode, with a fixed seed and run count and only the committed seeds: run.sh --runs COUNT [BUILD_DIR]
 # Adds files to the seeds of fuzz_NAME in seeds/NAME.tar.gz, replacing those of the same name: run.sh --add NAME FILE...
 #
@@ -52,6 +52,11 @@ fuzz() {
     target=$(basename "$1" .c)
     module=${target#fuzz_}
     seeds=$build/seeds/$module
+    if [ "$module" = plugin ] && [ ! -x "$build/tests/$target" ]; then
+        echo "$target: skipped, because it needs Wireshark 4.0"
+        [ "${KAFKA_STRICT:-}" != 1 ]
+        return
+    fi
     rm -rf "$seeds"
     mkdir -p "$seeds" "$build/corpus/$module" "$build/crashes"
     [ ! -f "$archives/$module.tar.gz" ] || tar -xzmf "$archives/$module.tar.gz" --no-same-owner -C "$seeds"
@@ -63,7 +68,14 @@ fuzz() {
         find "$seeds" -type f | LC_ALL=C sort | paste -sd, | tr -d '\n' >"$inputs"
         [ ! -s "$inputs" ] || set -- "$@" -seed_inputs="@$inputs"
     else
+        [ "$module" != plugin ] || limit=$((limit * 10))
         set -- -max_total_time="$limit" -rss_limit_mb=2048 "$build/corpus/$module" "$seeds"
+    fi
+    if [ "$module" = plugin ]; then
+        # A run takes about 10 ms, so keep few inputs, and discard the tables. The reproducible mode only replays the
+        # seeds, because Wireshark's hash tables make the coverage vary.
+        set -- "$@" -max_len=2000 -entropic=0 -use_counters=0 -mutate_depth=1 -malloc_limit_mb=256 -close_fd_mask=3
+        [ ! "$mode" ] || set -- "$@" -runs=0
     fi
     status=0
     "$build/tests/$target" -timeout=30 -print_final_stats=1 \
