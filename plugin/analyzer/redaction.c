@@ -77,7 +77,7 @@ void kafka_analyzer_redact_start(const struct kafka_call *call, size_t offset, b
     if (!is_active || !call->first_pass || call->captured < offset + KAFKA_LENGTH_SIZE) {
         return;
     }
-    uint32_t length = has_valid_length ? kafka_load32(call->data + offset) : 0;
+    uint32_t length = has_valid_length ? (uint32_t)kafka_length_at(call, offset) : 0;
     if (length > kafka_size_limit(call->to_broker) || (has_valid_length && call->direction->sync == KAFKA_SYNC_LOST)) {
         return;
     }

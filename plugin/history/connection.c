@@ -60,14 +60,18 @@ struct kafka_connection *kafka_connection_original(struct kafka_connection *conn
     return original != NULL && kafka_tcp_is_copy(connection->tcp) ? original : connection;
 }
 
-/* Determines whether and when the broker responds to a request. `cursor` is positioned after the header. */
-static void read_acks(struct kafka_exchange *exchange, const struct kafka_cursor *cursor,
-                      const struct kafka_request_header *header)
+/* Returns the acks of a request, or 1 if it has none or they were not captured. `cursor` follows the header. */
+static int16_t read_acks(const struct kafka_cursor *cursor, const struct kafka_request_header *header)
 {
     struct kafka_cursor body = *cursor;
     bool is_produce = header->api_key == KAFKA_API_PRODUCE && kafka_skip_request_tags(&body, header);
-    int16_t acks = (int16_t)(is_produce ? kafka_produce_acks(&body, header->known_version) : 1);
 
+    return (int16_t)(is_produce ? kafka_produce_acks(&body, header->known_version) : 1);
+}
+
+/* Sets whether and when the broker responds to a request. */
+static void set_acks(struct kafka_exchange *exchange, int16_t acks)
+{
     exchange->expects_response = acks != 0;
     exchange->awaits_followers = acks < 0;
 }
@@ -168,7 +172,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     exchange->correlation_id = header.correlation_id;
     exchange->request_frame = now->frame;
     exchange->request_time = now->time;
-    read_acks(exchange, &rest, &header);
+    set_acks(exchange, read_acks(&rest, &header));
     exchange->is_first_of_version = track_version(connection, &header, now->frame);
     exchange->earlier = connection->last_request;
     connection->last_request = exchange;
@@ -194,6 +198,20 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     return exchange;
 }
 
+bool kafka_is_same_request(const struct kafka_exchange *exchange, const struct kafka_cursor *cursor)
+{
+    struct kafka_cursor rest = *cursor;
+    struct kafka_request_header header;
+
+    if (kafka_read_request_header(&rest, &header) != KAFKA_OK) {
+        return false;
+    }
+    bool has_same_header = header.api_key == exchange->api_key && header.api_version == exchange->api_version &&
+                           header.correlation_id == exchange->correlation_id;
+    /* A response is expected until acks is captured, so only that may change. */
+    return has_same_header && (exchange->expects_response || read_acks(&rest, &header) == 0);
+}
+
 void kafka_connection_complete_request(struct kafka_connection *connection, struct kafka_exchange *exchange,
                                        const struct kafka_frame_time *now, const struct kafka_cursor *cursor)
 {
@@ -211,12 +229,9 @@ void kafka_connection_complete_request(struct kafka_connection *connection, stru
     if (kafka_read_request_header(&rest, &header) != KAFKA_OK) {
         return;
     }
-    bool is_in_flight = kafka_awaits_response(exchange);
-    read_acks(exchange, &rest, &header);
+    set_acks(exchange, read_acks(&rest, &header));
     if (!exchange->expects_response) {
-        if (is_in_flight) {
-            kafka_in_flight_remove(&connection->in_flight, exchange);
-        }
+        kafka_in_flight_remove(&connection->in_flight, exchange);
         connection->last_was_acks_zero = true;
         connection->request_count -=
             exchange->number == connection->request_count && connection->request_count > connection->last_answered;
@@ -264,6 +279,14 @@ struct kafka_exchange *kafka_connection_peek(const struct kafka_connection *conn
     return kafka_in_flight_peek(&connection->in_flight, correlation_id);
 }
 
+struct kafka_exchange *kafka_connection_find_request(const struct kafka_connection *connection,
+                                                     const struct kafka_cursor *response)
+{
+    int32_t id;
+
+    return kafka_peek_correlation_id(response, &id) ? kafka_connection_peek(connection, id) : NULL;
+}
+
 bool kafka_connection_awaits_response(const struct kafka_connection *connection)
 {
     return !kafka_in_flight_is_empty(&connection->in_flight);
@@ -272,13 +295,8 @@ bool kafka_connection_awaits_response(const struct kafka_connection *connection)
 void kafka_connection_begin_response(const struct kafka_connection *connection, const struct kafka_frame_time *now,
                                      const struct kafka_cursor *cursor)
 {
-    struct kafka_cursor rest = *cursor;
-    int32_t correlation_id;
+    struct kafka_exchange *exchange = kafka_connection_find_request(connection, cursor);
 
-    if (kafka_read_int32(&rest, &correlation_id) != KAFKA_OK) {
-        return;
-    }
-    struct kafka_exchange *exchange = kafka_connection_peek(connection, correlation_id);
     if (exchange != NULL && exchange->response_frame == 0) {
         struct kafka_partial_response *partial = wmem_new(connection->scope, struct kafka_partial_response);
         *partial = (struct kafka_partial_response){(uint32_t)(cursor->limit - cursor->offset), now->time};

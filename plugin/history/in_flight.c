@@ -72,8 +72,10 @@ void kafka_in_flight_add(struct kafka_in_flight *in_flight, wmem_allocator_t *sc
 
 void kafka_in_flight_remove(struct kafka_in_flight *in_flight, struct kafka_exchange *exchange)
 {
+    if (exchange->previous == NULL) {
+        return;
+    }
     struct kafka_exchange *head = kafka_in_flight_peek(in_flight, exchange->correlation_id);
-
     if (exchange->next != NULL) {
         exchange->next->previous = exchange->previous;
     } else {
@@ -84,6 +86,7 @@ void kafka_in_flight_remove(struct kafka_in_flight *in_flight, struct kafka_exch
     } else {
         exchange->previous->next = exchange->next;
     }
+    exchange->previous = NULL;
 }
 
 bool kafka_in_flight_is_empty(const struct kafka_in_flight *in_flight)

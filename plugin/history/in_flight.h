@@ -48,7 +48,7 @@ struct kafka_exchange {
     struct kafka_exchange *earlier; /* the preceding request in the client's stream, or NULL */
     /* Queue of requests with the same correlation ID, oldest first. The head's `previous` points to the tail. */
     struct kafka_exchange *next;
-    struct kafka_exchange *previous;
+    struct kafka_exchange *previous; /* NULL unless the request is in flight */
     const struct kafka_identity *identity;   /* sender of the request, or NULL if unknown */
     struct kafka_confirmation *confirmation; /* of the request (unconfirmed.h), or NULL */
     struct kafka_exchange_state *state;      /* API-specific state (exchange_state.h), or NULL */
@@ -98,7 +98,7 @@ void kafka_in_flight_add(struct kafka_in_flight *in_flight, wmem_allocator_t *sc
 /* Returns the oldest request with the correlation ID without removing it, or NULL. */
 struct kafka_exchange *kafka_in_flight_peek(const struct kafka_in_flight *in_flight, int32_t correlation_id);
 
-/* Removes a request from any position in its queue. The request must be in flight. */
+/* Removes a request from any position in its queue. Does nothing if it is not in flight. */
 void kafka_in_flight_remove(struct kafka_in_flight *in_flight, struct kafka_exchange *exchange);
 
 /* Returns whether no request is awaiting a response. */

@@ -47,7 +47,7 @@ void kafka_order_track_unmatched(struct kafka_connection *connection, struct kaf
 {
     int32_t id;
 
-    if (connection->tcp == NULL || kafka_read_int32(&bytes, &id) != KAFKA_OK) {
+    if (connection->tcp == NULL || !kafka_peek_correlation_id(&bytes, &id)) {
         return;
     }
     if (connection->unmatched == NULL) {

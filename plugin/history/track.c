@@ -626,7 +626,7 @@ static void track_usage(const struct kafka_decoded *response)
 /* Keeps the bytes of a request whose secrets cannot be located, so that their echo can still be masked. */
 static void track_invalid_request(const struct kafka_decoded *request, const struct kafka_cursor *bytes)
 {
-    size_t size = kafka_remaining(bytes);
+    size_t size = kafka_declared_remaining(bytes);
 
     request->exchange->is_invalid = request->pdu->is_invalid;
     if (!kafka_may_have_unknown_secrets(request->exchange)) {

@@ -52,7 +52,7 @@ static bool read_blocks(const struct kafka_payload_input *input, struct kafka_pa
     size_t count = 0;
     bool is_valid = true;
 
-    for (; is_valid && kafka_remaining(&container->cursor) > 0; count++) {
+    for (; is_valid && kafka_declared_remaining(&container->cursor) > 0; count++) {
         is_valid = kafka_avro_container_next(container, &block)
                        ? append_block(input, payload, container, &block, data)
                        : fail(payload, KAFKA_PAYLOAD_MISMATCH, "a block of the Avro container is malformed");

@@ -64,7 +64,7 @@ static bool should_claim_stream_start(const struct kafka_call *call)
     if (call->captured < KAFKA_LENGTH_SIZE) {
         return call->data[0] == 0;
     }
-    int32_t length = (int32_t)kafka_load32(call->data);
+    int32_t length = kafka_length_at(call, 0);
     if (length < 0 || (uint32_t)length > kafka_size_limit(true)) {
         struct kafka_cursor bytes = kafka_pdu_at(call, 0, INT32_MAX);
         return !g_ascii_isprint((char)call->data[0]) || kafka_fit_request(&bytes) > KAFKA_FIT_HEADER_PREFIX;

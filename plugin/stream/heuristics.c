@@ -57,7 +57,7 @@ static bool is_certain_request(tvbuff_t *tvb, size_t offset)
     }
     const uint8_t *data = tvb_get_ptr(tvb, 0, (int)captured);
     size_t start = offset + KAFKA_LENGTH_SIZE;
-    uint32_t length = kafka_load32(data + offset);
+    uint32_t length = tvb_get_ntohl(tvb, (int)offset);
     if (length < KAFKA_REQUEST_FIXED_SIZE || length > kafka_options().max_request_size) {
         return false;
     }

@@ -51,9 +51,11 @@ bool kafka_has_identified_header(const struct kafka_call *call, size_t offset);
 /* Returns whether the message fits its schema exactly if its length is taken to be `length`, whatever the prefix is. */
 bool kafka_fits_length(const struct kafka_call *call, size_t offset, int32_t length);
 
-/* Returns the length of the message according to its schema, whatever the prefix is; 0 unless it is complete and valid.
+/*
+ * Returns the length of the message according to its schema, whatever the prefix is. Returns 0 unless it is valid, and
+ * complete within `max_length` bytes.
  */
-size_t kafka_length_by_schema(const struct kafka_call *call, size_t offset);
+size_t kafka_length_by_schema(const struct kafka_call *call, size_t offset, int32_t max_length);
 
 /* Returns whether the available bytes cannot be a message of this length according to the schema. */
 bool kafka_violates_schema(const struct kafka_call *call, size_t offset, int32_t length);

@@ -55,6 +55,13 @@ void kafka_connection_set_client(struct kafka_connection *connection, const pack
     set_endpoints(connection, pinfo, to_broker);
 }
 
+static bool has_produce_key(const struct kafka_cursor *bytes)
+{
+    int16_t key;
+
+    return kafka_peek_api_key(bytes, &key) && key == KAFKA_API_PRODUCE;
+}
+
 /* Returns whether the call starts with an unambiguous request. */
 static bool begins_with_request(struct kafka_call *call)
 {
@@ -73,8 +80,7 @@ static bool begins_with_request(struct kafka_call *call)
         return false;
     }
     /* A response with a small correlation ID looks like API key 0 (Produce) followed by a version. */
-    bool is_produce = kafka_load16(bytes.data + bytes.offset) == KAFKA_API_PRODUCE;
-    return to_broker || !is_produce ||
+    return to_broker || !has_produce_key(&bytes) ||
            kafka_fit_any_response(&bytes, &call->connection->last_fit) < KAFKA_FIT_BODY_PREFIX;
 }
 
@@ -95,7 +101,7 @@ static bool is_response(struct kafka_call *call)
     struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
     return length >= MIN_RESPONSE_LENGTH && bytes.limit == call->length &&
            kafka_need(&bytes, KAFKA_REQUEST_FIXED_SIZE) == KAFKA_OK &&
-           kafka_load16(bytes.data + bytes.offset) == KAFKA_API_PRODUCE &&
+           has_produce_key(&bytes) &&
            kafka_fit_request(&bytes) < KAFKA_FIT_BODY_PREFIX &&
            kafka_fit_any_response(&bytes, &call->connection->last_fit) == KAFKA_FIT_COMPLETE;
 }

@@ -23,7 +23,7 @@ enum kafka_hint kafka_hint_at(const struct kafka_call *call, size_t offset)
 /* Returns whether an anchor starts at `offset` and ends within the bytes that no earlier call has seen. */
 static bool starts_new_anchor(struct kafka_call *call, size_t offset)
 {
-    bool is_complete = kafka_load32(call->data + offset) <= call->length - offset - KAFKA_LENGTH_SIZE;
+    bool is_complete = (uint32_t)kafka_length_at(call, offset) <= call->length - offset - KAFKA_LENGTH_SIZE;
     int32_t length;
 
     if (!is_complete || kafka_probe_length(call, offset, &length) != KAFKA_MATCH_YES) {

@@ -56,7 +56,7 @@ static proto_item *add_problem_item(struct kafka_show *show, proto_tree *tree, c
 static bool is_stray(const struct kafka_show *show, const struct kafka_problem *problem, size_t captured)
 {
     return show->api_key == KAFKA_API_API_VERSIONS && show->decoded.version == 0 && problem->length == 4 &&
-           problem->offset + 4 <= captured && kafka_load32(show->data + problem->offset) == 0;
+           problem->offset + 4 <= captured && tvb_get_ntohl(show->tvb, (int)problem->offset) == 0;
 }
 
 static expert_field *expert_of_length(const struct kafka_field *field)

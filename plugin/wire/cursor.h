@@ -54,8 +54,11 @@ static inline struct kafka_cursor kafka_enter_span(const struct kafka_cursor *pa
     return (struct kafka_cursor){parent->data, span->offset, span->offset + span->length, parent->captured};
 }
 
-/* Returns the number of bytes from the cursor to its limit. */
-static inline size_t kafka_remaining(const struct kafka_cursor *cursor)
+/*
+ * Returns the number of bytes from the cursor to its limit. They may not be in memory, so this never justifies a read:
+ * use kafka_need() or kafka_captured_remaining() for that.
+ */
+static inline size_t kafka_declared_remaining(const struct kafka_cursor *cursor)
 {
     return cursor->limit - cursor->offset;
 }
@@ -80,7 +83,7 @@ static inline enum kafka_status kafka_need(const struct kafka_cursor *cursor, si
     return KAFKA_OK;
 }
 
-/* Big-endian loads without bounds checks. */
+/* Big-endian loads without bounds checks. For the bytes of a cursor, use kafka_read_*() or kafka_peek_*(). */
 static inline uint16_t kafka_load16(const uint8_t *p)
 {
     return (uint16_t)((unsigned)p[0] << 8 | p[1]);
@@ -147,6 +150,21 @@ static inline enum kafka_status kafka_read_int64(struct kafka_cursor *cursor, in
         cursor->offset += 8;
     }
     return status;
+}
+
+/* These read an integer at any `offset` without moving the cursor. They return false unless it was captured. */
+static inline bool kafka_peek_int16(const struct kafka_cursor *cursor, size_t offset, int16_t *value)
+{
+    struct kafka_cursor at = {cursor->data, offset, cursor->limit, cursor->captured};
+
+    return offset <= at.limit && kafka_read_int16(&at, value) == KAFKA_OK;
+}
+
+static inline bool kafka_peek_int32(const struct kafka_cursor *cursor, size_t offset, int32_t *value)
+{
+    struct kafka_cursor at = {cursor->data, offset, cursor->limit, cursor->captured};
+
+    return offset <= at.limit && kafka_read_int32(&at, value) == KAFKA_OK;
 }
 
 /* Reads an unsigned varint (KIP-482). Returns KAFKA_BAD_VARINT if it exceeds 5 bytes or UINT32_MAX. */

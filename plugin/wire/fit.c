@@ -107,8 +107,8 @@ bool kafka_request_has_client_id(const struct kafka_cursor *bytes)
 
     return kafka_read_request_header(&cursor, &header) == KAFKA_OK && header.client_id_status == KAFKA_OK &&
            header.client_id.length > 0 &&
-           has_name_character(cursor.data + header.client_id.offset, header.client_id.length) &&
-           kafka_is_text(cursor.data + header.client_id.offset, header.client_id.length);
+           kafka_is_text(cursor.data + header.client_id.offset, header.client_id.length) &&
+           has_name_character(cursor.data + header.client_id.offset, header.client_id.length);
 }
 
 static enum kafka_fit fit_response(const struct kafka_cursor *bytes, const struct kafka_api *api, int16_t version,

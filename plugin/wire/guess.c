@@ -156,11 +156,12 @@ enum kafka_fit kafka_fit_any_response(const struct kafka_cursor *bytes, struct k
 
 bool kafka_request_is_unambiguous(const struct kafka_cursor *bytes)
 {
+    int16_t key;
+
     /* Fast rejection of almost all non-Kafka traffic. */
-    if (!kafka_may_begin_request(bytes) || kafka_need(bytes, KAFKA_REQUEST_FIXED_SIZE) != KAFKA_OK) {
+    if (!kafka_may_begin_request(bytes) || !kafka_peek_api_key(bytes, &key)) {
         return false;
     }
-    int16_t key = (int16_t)kafka_load16(bytes->data + bytes->offset);
     if (kafka_request_has_client_id(bytes)) {
         struct kafka_layout none = {0};
         return kafka_fit_request_strict(bytes) >= KAFKA_FIT_BODY_PREFIX &&

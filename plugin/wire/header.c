@@ -17,7 +17,7 @@ static enum kafka_status read_client_id(struct kafka_cursor *cursor, struct kafk
         return status;
     }
     *client_id = (struct kafka_span){copy.offset, length > 0 ? (size_t)length : 0, length < 0};
-    status = client_id->length > kafka_remaining(&copy) ? KAFKA_BAD_LENGTH : kafka_need(&copy, client_id->length);
+    status = client_id->length > kafka_declared_remaining(&copy) ? KAFKA_BAD_LENGTH : kafka_need(&copy, client_id->length);
     if (status == KAFKA_OK) {
         cursor->offset = copy.offset + client_id->length;
     }
@@ -104,8 +104,9 @@ int16_t kafka_response_body_version(const struct kafka_cursor *cursor, const str
         return 0;
     }
     bool is_negotiation = api->key == KAFKA_API_API_VERSIONS;
-    bool is_unsupported = is_negotiation && kafka_need(cursor, 2) == KAFKA_OK &&
-                          kafka_load16(cursor->data + cursor->offset) == KAFKA_ERROR_UNSUPPORTED_VERSION;
+    int16_t error;
+    bool is_unsupported =
+        is_negotiation && kafka_peek_int16(cursor, cursor->offset, &error) && error == KAFKA_ERROR_UNSUPPORTED_VERSION;
 
     if (is_unsupported && kafka_check_fit(cursor, api->response, 0) != KAFKA_WALK_MALFORMED) {
         return 0;
@@ -154,7 +155,7 @@ static bool is_plausible_version(const struct kafka_api *api, int16_t version)
 /* Checks the API key and version of a truncated header, as far as they were captured. */
 static bool may_begin_fixed_part(const struct kafka_cursor *cursor)
 {
-    size_t available = cursor->captured > cursor->offset ? cursor->captured - cursor->offset : 0;
+    size_t available = kafka_captured_remaining(cursor);
     const uint8_t *p = cursor->data + cursor->offset;
     if (available < 2) {
         return available == 0 || p[0] == 0;

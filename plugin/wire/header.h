@@ -94,4 +94,23 @@ bool kafka_has_binary_client_id(const struct kafka_cursor *cursor);
 /* Returns the acks field of the Produce request body at the cursor, or 1 if it cannot be read. */
 int16_t kafka_produce_acks(const struct kafka_cursor *cursor, int16_t version);
 
+/*
+ * These read a value from a message whose cursor is positioned after the length prefix: that prefix, the API key of a
+ * request, and the correlation ID of a response. They return false if it was not captured.
+ */
+static inline bool kafka_peek_length(const struct kafka_cursor *message, int32_t *length)
+{
+    return kafka_peek_int32(message, message->offset - KAFKA_LENGTH_SIZE, length);
+}
+
+static inline bool kafka_peek_api_key(const struct kafka_cursor *request, int16_t *api_key)
+{
+    return kafka_peek_int16(request, request->offset, api_key);
+}
+
+static inline bool kafka_peek_correlation_id(const struct kafka_cursor *response, int32_t *id)
+{
+    return kafka_peek_int32(response, response->offset, id);
+}
+
 #endif

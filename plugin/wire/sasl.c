@@ -284,13 +284,13 @@ enum kafka_status kafka_oauth_pair_read(struct kafka_cursor *cursor, struct kafk
 
 bool kafka_oauth_is_end(const struct kafka_cursor *cursor)
 {
-    return kafka_remaining(cursor) == 2 && kafka_need(cursor, 2) == KAFKA_OK &&
+    return kafka_declared_remaining(cursor) == 2 && kafka_need(cursor, 2) == KAFKA_OK &&
            cursor->data[cursor->offset] == OAUTH_SEPARATOR && cursor->data[cursor->offset + 1] == OAUTH_SEPARATOR;
 }
 
 bool kafka_oauth_is_error_ack(const struct kafka_cursor *message)
 {
-    return kafka_remaining(message) == 1 && kafka_need(message, 1) == KAFKA_OK &&
+    return kafka_declared_remaining(message) == 1 && kafka_need(message, 1) == KAFKA_OK &&
            message->data[message->offset] == OAUTH_SEPARATOR;
 }
 
@@ -568,7 +568,7 @@ static size_t gssapi_user(const struct kafka_cursor *message, uint8_t *out)
 {
     enum { HEADER = 16, SECURITY_LAYERS = 4, IS_ENCRYPTED = 2 };
     const uint8_t *token = message->data + message->offset;
-    size_t length = kafka_remaining(message);
+    size_t length = kafka_declared_remaining(message);
 
     if (length < HEADER || kafka_need(message, length) != KAFKA_OK || kafka_load16(token) != 0x0504 ||
         (token[2] & IS_ENCRYPTED) != 0) {

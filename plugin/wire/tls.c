@@ -31,11 +31,11 @@ static struct kafka_cursor read_vector(struct kafka_cursor *from, size_t skip, s
 
 static enum kafka_status read_host_name(struct kafka_cursor extension, char *name)
 {
-    enum kafka_status status = kafka_need(&extension, kafka_remaining(&extension));
+    enum kafka_status status = kafka_need(&extension, kafka_declared_remaining(&extension));
     struct kafka_cursor list = read_vector(&extension, 0, 2, &status);
     size_t type_offset = list.offset;
     const struct kafka_cursor host = read_vector(&list, 1, 2, &status);
-    size_t length = kafka_remaining(&host);
+    size_t length = kafka_declared_remaining(&host);
 
     if (length > 0 && host.data[host.limit - 1] == '.') {
         length--;
@@ -56,11 +56,11 @@ static enum kafka_status read_host_name(struct kafka_cursor extension, char *nam
 static bool find_extension(struct kafka_cursor *hello, size_t skip, uint16_t type, struct kafka_cursor *extension,
                            enum kafka_status *status)
 {
-    if (kafka_remaining(hello) == skip) {
+    if (kafka_declared_remaining(hello) == skip) {
         return false;
     }
     struct kafka_cursor list = read_vector(hello, skip, 2, status);
-    while (*status == KAFKA_OK && kafka_remaining(&list) > 0) {
+    while (*status == KAFKA_OK && kafka_declared_remaining(&list) > 0) {
         size_t type_offset = list.offset;
         *extension = read_vector(&list, 2, 2, status);
         if (*status == KAFKA_OK && kafka_load16(list.data + type_offset) == type) {
@@ -138,7 +138,7 @@ enum kafka_status kafka_tls_read_server_name(struct kafka_cursor hello, char nam
     if (status != KAFKA_OK) {
         return status;
     }
-    return kafka_remaining(&hello) > 0 ? KAFKA_BAD_LENGTH : kafka_need(&hello, 0);
+    return kafka_declared_remaining(&hello) > 0 ? KAFKA_BAD_LENGTH : kafka_need(&hello, 0);
 }
 
 const char *kafka_tls_alert_name(uint8_t code)

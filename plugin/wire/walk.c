@@ -44,7 +44,7 @@ static void report(struct walk *walk, enum kafka_problem_kind kind, const struct
         .offset = offset,
         .length = length,
         .declared = declared,
-        .remaining = kafka_remaining(walk->cursor),
+        .remaining = kafka_declared_remaining(walk->cursor),
     };
 
     if (kind == KAFKA_PROBLEM_TRUNCATED) {
@@ -60,7 +60,7 @@ static enum step stop_at(struct walk *walk, enum kafka_status status, const stru
                          size_t size)
 {
     const struct kafka_cursor *cursor = walk->cursor;
-    size_t remaining = kafka_remaining(cursor);
+    size_t remaining = kafka_declared_remaining(cursor);
 
     switch (status) {
     case KAFKA_TRUNCATED: {
@@ -261,7 +261,7 @@ static enum step read_length(struct walk *walk, const struct kafka_field *field,
         return STEP_CONTINUE;
     }
     /* Each element occupies at least one byte, so this check is valid for counts too. */
-    if ((size_t)*length > kafka_remaining(cursor)) {
+    if ((size_t)*length > kafka_declared_remaining(cursor)) {
         return reject_length(walk, field, index, is_array, start, *length);
     }
     if (is_string && *length > STRING_MAX) {
@@ -371,7 +371,7 @@ static enum step walk_array(struct walk *walk, const struct kafka_field *field)
     }
     walk->visitor->array_begin(walk->context, field, start, cursor->offset - start, count);
     /* read_length() checked the count, so the bytes can only be exhausted here after kafka_walk_stop(). */
-    enum step step = count > 0 && kafka_remaining(cursor) == 0 ? STEP_STOP : STEP_CONTINUE;
+    enum step step = count > 0 && kafka_declared_remaining(cursor) == 0 ? STEP_STOP : STEP_CONTINUE;
     for (int32_t i = 0; i < count && step == STEP_CONTINUE; i++) {
         size_t before = cursor->offset;
         step = walk_single(walk, field, i);
@@ -455,7 +455,7 @@ static enum step read_tag(struct walk *walk, const struct kafka_struct *layout, 
         return step;
     }
     tag->size_length = cursor->offset - size_offset;
-    if (size > kafka_remaining(cursor)) {
+    if (size > kafka_declared_remaining(cursor)) {
         report(walk, KAFKA_PROBLEM_LENGTH, tag->field, -1, size_offset, tag->size_length, size);
         cursor->offset = tag->offset;
         return STEP_STOP;
@@ -508,7 +508,7 @@ static enum step walk_tags(struct walk *walk, const struct kafka_struct *layout)
     }
     size_t prefix = cursor->offset - start;
     /* A tagged field occupies at least two bytes. */
-    if (count > kafka_remaining(cursor) / 2) {
+    if (count > kafka_declared_remaining(cursor) / 2) {
         report(walk, KAFKA_PROBLEM_COUNT, NULL, -1, start, prefix, count);
         cursor->offset = start;
         return STEP_STOP;
@@ -580,7 +580,7 @@ enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafk
 
     kafka_walk_count++;
     if (step == STEP_CONTINUE && cursor->offset < cursor->limit) {
-        report(&walk, KAFKA_PROBLEM_TRAILING_BYTES, NULL, -1, cursor->offset, kafka_remaining(cursor), 0);
+        report(&walk, KAFKA_PROBLEM_TRAILING_BYTES, NULL, -1, cursor->offset, kafka_declared_remaining(cursor), 0);
     } else if (step == STEP_STOP && !walk.is_truncated && cursor->offset < captured_limit) {
         visitor->undecoded(context, cursor->offset, captured_limit - cursor->offset);
     }

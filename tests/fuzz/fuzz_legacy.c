@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!open_input(data, size, &cursor)) {
         return 0;
     }
-    while (kafka_remaining(&cursor) > 0) {
+    while (kafka_declared_remaining(&cursor) > 0) {
         (void)kafka_legacy_record_read(&cursor, &record);
         check_legacy_record(&record, cursor.data);
         if (record.parts == KAFKA_LEGACY_PARTS) {
@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             fuzz_sink = (unsigned)kafka_wrapper_offset(&wrapper, &record) +
                         (unsigned)kafka_wrapper_timestamp(&wrapper, &record);
         }
-        REQUIRE(record.present > 0 && record.present <= kafka_remaining(&cursor));
+        REQUIRE(record.present > 0 && record.present <= kafka_declared_remaining(&cursor));
         cursor.offset += record.present;
     }
     return 0;

@@ -530,7 +530,7 @@ bool kafka_meter_add_set(struct kafka_meter *meter, const struct kafka_decoded *
     if (set->origin == KAFKA_SET_FETCH) {
         add_fetched_set(meter, row, message, set);
     }
-    if (!message->info.is_request && message->exchange != NULL && kafka_remaining(&set->records) > 0) {
+    if (!message->info.is_request && message->exchange != NULL && kafka_declared_remaining(&set->records) > 0) {
         count_filled(meter, row->topic, message);
     }
     return true;

@@ -131,7 +131,7 @@ static void describe_fetch(const struct kafka_decoded *message, struct descripti
     }
     /* Brokers list aborted transactions only for read_committed, so the list suffices without the request. */
     bool reads_committed = state != NULL ? state->fetch.reads_committed : ctx->aborted != NULL;
-    if (reads_committed && kafka_remaining(&set->records) > 0) {
+    if (reads_committed && kafka_declared_remaining(&set->records) > 0) {
         find_aborted_ranges(ctx);
     }
 }

@@ -79,9 +79,10 @@ static bool check_length(const struct kafka_decoded *message, const struct kafka
                          struct diagnosis *diagnosis)
 {
     const struct kafka_pdu *pdu = message->pdu;
-    uint32_t declared = kafka_load32(bytes->data + bytes->offset - KAFKA_LENGTH_SIZE);
+    int32_t declared;
+    bool is_wrong = kafka_peek_length(bytes, &declared) && (uint32_t)declared != pdu->size - KAFKA_LENGTH_SIZE;
 
-    if (declared == pdu->size - KAFKA_LENGTH_SIZE || !pdu->is_intact || !has_known_version(message->exchange)) {
+    if (!is_wrong || !pdu->is_intact || !has_known_version(message->exchange)) {
         return false;
     }
     diagnosis->kind = KAFKA_VIOLATION_LENGTH;
@@ -101,17 +102,22 @@ static bool check_unpaired(const struct kafka_decoded *message, const struct kaf
     if (!pdu->is_intact || !connection->has_valid_request) {
         return false;
     }
-    if (!pdu->to_broker && kafka_remaining(bytes) >= KAFKA_RESPONSE_FIXED_SIZE) {
+    if (!pdu->to_broker && kafka_need(bytes, KAFKA_RESPONSE_FIXED_SIZE) == KAFKA_OK) {
         diagnosis->kind = KAFKA_VIOLATION_UNMATCHED;
         diagnosis->mistake = kafka_explain_correlation_id(pdu, bytes);
         return connection->has_valid_response ||
                kafka_fit_any_response(bytes, &(struct kafka_layout){0}) == KAFKA_FIT_COMPLETE;
     }
+    /* The next message starts inside the header, so the length is wrong. */
+    if (bytes->captured < bytes->limit) {
+        diagnosis->kind = KAFKA_VIOLATION_LENGTH;
+        return speaks_kafka(connection, pdu->to_broker);
+    }
     /* Raw SASL authentication may end with an empty token, which can cross the client's next request. */
-    bool may_be_token = kafka_remaining(bytes) == 0 && connection->authentications != NULL;
+    bool may_be_token = kafka_declared_remaining(bytes) == 0 && connection->authentications != NULL;
     diagnosis->kind = KAFKA_VIOLATION_NO_MESSAGE;
     kafka_clause_append(&diagnosis->defect, "The length is %u, which is too short for a header",
-                        (unsigned)kafka_remaining(bytes));
+                        (unsigned)kafka_declared_remaining(bytes));
     return !may_be_token && speaks_kafka(connection, pdu->to_broker);
 }
 
@@ -402,10 +408,7 @@ bool kafka_lacks_length(const struct kafka_connection *connection, bool to_broke
     if (to_broker) {
         return kafka_request_has_client_id(bytes) && kafka_measure_request(bytes) > 0;
     }
-    struct kafka_cursor cursor = *bytes;
-    int32_t id;
-    const struct kafka_exchange *exchange =
-        kafka_read_int32(&cursor, &id) == KAFKA_OK ? kafka_connection_peek(connection, id) : NULL;
+    const struct kafka_exchange *exchange = kafka_connection_find_request(connection, bytes);
     return exchange != NULL && kafka_measure_response(bytes, exchange->api_key, exchange->api_version) > 0;
 }
 

@@ -32,18 +32,17 @@ static bool is_repeated(const struct kafka_connection *connection, int32_t id, c
     if (previous == NULL || previous->has_wrong_id) {
         return false;
     }
-    return previous->exchange->correlation_id == id && previous->size - KAFKA_LENGTH_SIZE == kafka_remaining(bytes);
+    return previous->exchange->correlation_id == id && previous->size - KAFKA_LENGTH_SIZE == kafka_declared_remaining(bytes);
 }
 
 struct kafka_exchange *kafka_find_assumed_request(const struct kafka_connection *connection,
                                                   const struct kafka_cursor *bytes)
 {
-    struct kafka_cursor cursor = *bytes;
     struct kafka_exchange *each = connection->last_request;
     struct kafka_exchange *pending = NULL;
     int32_t id;
 
-    if (kafka_read_int32(&cursor, &id) != KAFKA_OK || is_repeated(connection, id, bytes)) {
+    if (!kafka_peek_correlation_id(bytes, &id) || is_repeated(connection, id, bytes)) {
         return NULL;
     }
     for (unsigned i = 0; each != NULL && i < MAX_SEARCHED; i++, each = each->earlier) {
@@ -61,11 +60,14 @@ struct kafka_exchange *kafka_find_assumed_request(const struct kafka_connection 
 struct kafka_clause kafka_explain_correlation_id(const struct kafka_pdu *pdu, const struct kafka_cursor *bytes)
 {
     const struct kafka_exchange *exchange = pdu->exchange;
-    uint32_t id = kafka_load32(bytes->data + bytes->offset);
     struct kafka_clause clause = {""};
+    int32_t id;
 
+    if (!kafka_peek_correlation_id(bytes, &id)) {
+        return clause;
+    }
     if (exchange == NULL) {
-        kafka_clause_append(&clause, "no pending request has correlation ID %" PRId32, (int32_t)id);
+        kafka_clause_append(&clause, "no pending request has correlation ID %" PRId32, id);
     } else if (pdu->is_invalid && lacks_header(exchange, bytes)) {
         kafka_clause_append(&clause, "the response has no header: it must start with the correlation ID");
     } else if (GUINT32_SWAP_LE_BE(id) == (uint32_t)exchange->correlation_id) {
@@ -73,7 +75,7 @@ struct kafka_clause kafka_explain_correlation_id(const struct kafka_pdu *pdu, co
     } else {
         kafka_clause_append(&clause,
                             "the response has correlation ID %" PRId32 ", but the only pending request has ID %" PRId32,
-                            (int32_t)id, exchange->correlation_id);
+                            id, exchange->correlation_id);
     }
     return clause;
 }

@@ -67,7 +67,7 @@ void kafka_pdu_end_header(struct kafka_pdu_view *view)
 
 void kafka_pdu_show_unknown(struct kafka_pdu_view *view)
 {
-    size_t length = view->cursor.captured - view->cursor.offset;
+    size_t length = kafka_captured_remaining(&view->cursor);
 
     kafka_pdu_end_header(view);
     if (length > 0) {

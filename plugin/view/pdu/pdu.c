@@ -38,7 +38,7 @@
 
 static void show_token(struct kafka_pdu_view *view)
 {
-    struct kafka_span token = {.offset = view->cursor.offset, .length = kafka_remaining(&view->cursor)};
+    struct kafka_span token = {.offset = view->cursor.offset, .length = kafka_declared_remaining(&view->cursor)};
 
     if (view->show.pdu->is_invalid) {
         kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_not_a_message, "Not a request: %s",
@@ -101,7 +101,7 @@ static void label_root(proto_item *root, const struct kafka_text *title)
 
 static void show_length(struct kafka_pdu_view *view)
 {
-    uint32_t length = kafka_load32(view->show.data);
+    uint32_t length = tvb_get_ntohl(view->show.tvb, 0);
     uint32_t size = view->show.pdu->size;
     proto_item *item = kafka_pdu_add_int(view, hf_kafka_len, 0, KAFKA_LENGTH_SIZE, (int32_t)length);
 

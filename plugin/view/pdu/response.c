@@ -70,7 +70,7 @@ static void show_response_body(struct kafka_pdu_view *view)
     if (body_version != version) {
         proto_item *item =
             proto_tree_add_int(view->show.tree, hf_kafka_body_version, view->show.tvb, (int)view->cursor.offset,
-                               (int)(view->cursor.captured - view->cursor.offset), body_version);
+                               (int)kafka_captured_remaining(&view->cursor), body_version);
         proto_item_set_generated(item);
         kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_other_body_version,
                                 "The broker responded to a version %d request with version %d", view->version,

@@ -90,14 +90,14 @@ static bool is_batch_boundary(const struct kafka_cursor *start, size_t size)
 {
     size_t magic = size + KAFKA_BATCH_MAGIC;
 
-    return size == kafka_remaining(start) ||
+    return size == kafka_declared_remaining(start) ||
            (kafka_need(start, magic + 1) == KAFKA_OK && start->data[start->offset + magic] == 2);
 }
 
 /* If the batch at `start` ends at a boundary after `size` bytes and has a valid checksum there, gives it that size. */
 static bool try_size(const struct kafka_cursor *start, int64_t size, size_t *searched, struct kafka_batch *batch)
 {
-    bool is_in_set = size >= KAFKA_BATCH_RECORDS && size <= (int64_t)kafka_remaining(start);
+    bool is_in_set = size >= KAFKA_BATCH_RECORDS && size <= (int64_t)kafka_declared_remaining(start);
     struct kafka_batch resized = *batch;
 
     if (!is_in_set || !is_batch_boundary(start, (size_t)size) || !charge(searched, (size_t)size)) {
@@ -123,7 +123,7 @@ static int64_t swapped_size(const struct kafka_batch *batch)
 static bool correct_size(const struct kafka_cursor *start, bool may_be_partial, size_t *searched,
                          struct kafka_batch *batch)
 {
-    int64_t remaining = (int64_t)kafka_remaining(start);
+    int64_t remaining = (int64_t)kafka_declared_remaining(start);
     int64_t excess = (int64_t)batch->length + KAFKA_BATCH_LEADER_EPOCH - remaining;
 
     for (size_t i = 0; i < G_N_ELEMENTS(length_mistakes); i++) {
@@ -278,7 +278,7 @@ static bool are_records(struct kafka_cursor cursor, int32_t count, enum record_l
         }
         cursor.offset += (size_t)length;
     }
-    return count > 0 && kafka_remaining(&cursor) == 0;
+    return count > 0 && kafka_declared_remaining(&cursor) == 0;
 }
 
 const char *kafka_name_records_mistake(const struct kafka_batch *batch, struct kafka_cursor records, bool is_compressed)

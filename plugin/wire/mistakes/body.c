@@ -360,7 +360,7 @@ static struct search begin_search(const struct kafka_cursor *bytes, const struct
         .bytes = *bytes,
         .declared = {.header.end = bytes->offset, .layout = *message, .version = version},
         .has_declared_header = true,
-        .work = is_complete ? MIN_WORK + WORK_PER_BYTE * (int64_t)kafka_remaining(bytes) : -1,
+        .work = is_complete ? MIN_WORK + WORK_PER_BYTE * (int64_t)kafka_declared_remaining(bytes) : -1,
     };
 }
 

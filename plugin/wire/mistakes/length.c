@@ -63,8 +63,7 @@ size_t kafka_measure_response(const struct kafka_cursor *bytes, int16_t api_key,
 
 struct kafka_clause kafka_name_length_mistake(const struct kafka_cursor *bytes, size_t header_size, bool is_request)
 {
-    uint32_t declared = kafka_load32(bytes->data + bytes->offset - KAFKA_LENGTH_SIZE);
-    uint32_t length = (uint32_t)kafka_remaining(bytes);
+    uint32_t length = (uint32_t)kafka_declared_remaining(bytes);
     const struct {
         uint32_t declared;
         const char *text;
@@ -78,14 +77,18 @@ struct kafka_clause kafka_name_length_mistake(const struct kafka_cursor *bytes, 
         {length + (uint32_t)header_size, "the length counts the header twice"},
     };
     struct kafka_clause clause = {""};
+    int32_t declared;
 
+    if (!kafka_peek_length(bytes, &declared)) {
+        return clause;
+    }
     for (size_t i = 0; i < G_N_ELEMENTS(mistakes); i++) {
-        if (declared == mistakes[i].declared) {
+        if ((uint32_t)declared == mistakes[i].declared) {
             kafka_clause_append(&clause, "%s", mistakes[i].text);
             return clause;
         }
     }
     kafka_clause_append(&clause, "the length is %" PRId32 ", but the message is complete after %" PRIu32 " bytes",
-                        (int32_t)declared, length);
+                        declared, length);
     return clause;
 }

@@ -172,7 +172,7 @@ bool kafka_message_name_read(const uint8_t *bytes, size_t size, struct kafka_spa
     struct kafka_cursor cursor = {bytes, 0, size, size};
     int32_t length = read_number(&cursor, false);
 
-    if (length < 0 || (size_t)length > kafka_remaining(&cursor)) {
+    if (length < 0 || (size_t)length > kafka_declared_remaining(&cursor)) {
         return false;
     }
     cursor.limit = cursor.offset + (size_t)length;
@@ -180,6 +180,6 @@ bool kafka_message_name_read(const uint8_t *bytes, size_t size, struct kafka_spa
         return false;
     }
     length = read_number(&cursor, false);
-    *name = (struct kafka_span){.offset = cursor.offset, .length = kafka_remaining(&cursor)};
+    *name = (struct kafka_span){.offset = cursor.offset, .length = kafka_declared_remaining(&cursor)};
     return length > 0 && (size_t)length == name->length;
 }

@@ -78,7 +78,7 @@ static enum kafka_item_status read_incomplete_header(const struct kafka_cursor *
 
 enum kafka_item_status kafka_batch_read(const struct kafka_cursor *cursor, struct kafka_batch *batch)
 {
-    size_t present = kafka_remaining(cursor);
+    size_t present = kafka_declared_remaining(cursor);
     size_t captured = cursor->captured > cursor->offset ? cursor->captured - cursor->offset : 0;
 
     captured = min_size(captured, present);

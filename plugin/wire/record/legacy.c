@@ -67,7 +67,7 @@ static bool read_bytes(struct kafka_legacy_record *record, struct kafka_cursor *
     if (status != KAFKA_OK) {
         return false;
     }
-    bool exceeds_record = length > 0 && (size_t)length > kafka_remaining(cursor);
+    bool exceeds_record = length > 0 && (size_t)length > kafka_declared_remaining(cursor);
     if (length < -1 || exceeds_record) {
         return fail(record, error, start);
     }
@@ -109,7 +109,7 @@ static void read_body(struct kafka_legacy_record *record, struct kafka_cursor *c
         return;
     }
     if (read_bytes(record, cursor, KAFKA_RECORD_ERROR_KEY_LENGTH, &record->key) &&
-        read_bytes(record, cursor, KAFKA_RECORD_ERROR_VALUE_LENGTH, &record->value) && kafka_remaining(cursor) > 0) {
+        read_bytes(record, cursor, KAFKA_RECORD_ERROR_VALUE_LENGTH, &record->value) && kafka_declared_remaining(cursor) > 0) {
         (void)fail(record, KAFKA_RECORD_ERROR_TRAILING_BYTES, cursor->offset);
     }
 }
@@ -117,7 +117,7 @@ static void read_body(struct kafka_legacy_record *record, struct kafka_cursor *c
 enum kafka_item_status kafka_legacy_record_read(const struct kafka_cursor *cursor, struct kafka_legacy_record *record)
 {
     struct kafka_cursor body = *cursor;
-    size_t present = kafka_remaining(cursor);
+    size_t present = kafka_declared_remaining(cursor);
     size_t captured = cursor->captured > cursor->offset ? cursor->captured - cursor->offset : 0;
 
     captured = min_size(captured, present);
@@ -180,7 +180,7 @@ void kafka_wrapper_read(struct kafka_wrapper *wrapper, const struct kafka_legacy
     if (codec >= KAFKA_CODEC_ZSTD) {
         wrapper->problems |= KAFKA_WRAPPER_BAD_CODEC;
     }
-    while (kafka_remaining(&cursor) > 0 && kafka_legacy_record_read(&cursor, &record) == KAFKA_ITEM_COMPLETE) {
+    while (kafka_declared_remaining(&cursor) > 0 && kafka_legacy_record_read(&cursor, &record) == KAFKA_ITEM_COMPLETE) {
         last_offset = record.offset;
         wrapper->count++;
         if (record.magic != outer->magic) {

@@ -60,7 +60,7 @@ static void end_part(struct kafka_record *record, const struct kafka_cursor *cur
 /* Returns whether a key or value fits before the limit. `min_length` is -1 if null is allowed, otherwise 0. */
 static bool length_fits(const struct kafka_cursor *cursor, int32_t length, int32_t min_length)
 {
-    return length >= min_length && (length < 0 || (size_t)length <= kafka_remaining(cursor));
+    return length >= min_length && (length < 0 || (size_t)length <= kafka_declared_remaining(cursor));
 }
 
 /* Reads a length-prefixed key or value. On failure, stores the details in `record`. */
@@ -171,13 +171,13 @@ static enum kafka_item_status read_body(struct kafka_record *record, struct kafk
     }
     end_part(record, cursor);
     /* A header occupies at least two bytes, so this bounds the loop by the input size. */
-    if (record->header_count < 0 || (size_t)record->header_count > kafka_remaining(cursor) / 2) {
+    if (record->header_count < 0 || (size_t)record->header_count > kafka_declared_remaining(cursor) / 2) {
         return fail(record, KAFKA_RECORD_ERROR_HEADER_COUNT, start);
     }
     if (read_headers(record, cursor) != KAFKA_ITEM_COMPLETE) {
         return record->status;
     }
-    if (kafka_remaining(cursor) > 0) {
+    if (kafka_declared_remaining(cursor) > 0) {
         return fail(record, KAFKA_RECORD_ERROR_TRAILING_BYTES, cursor->offset);
     }
     return KAFKA_ITEM_COMPLETE;
@@ -207,7 +207,7 @@ static enum kafka_item_status read_record(struct kafka_cursor *cursor, struct ka
     if (record->length < 0) {
         return fail(record, KAFKA_RECORD_ERROR_RECORD_LENGTH, start);
     }
-    bool is_too_long = (size_t)record->length > kafka_remaining(cursor);
+    bool is_too_long = (size_t)record->length > kafka_declared_remaining(cursor);
     struct kafka_cursor body = *cursor;
     if (!is_too_long) {
         body.limit = cursor->offset + (size_t)record->length;
@@ -263,7 +263,7 @@ enum kafka_item_status kafka_records_next(struct kafka_record_iterator *iterator
     struct kafka_cursor start = *cursor;
     bool has_end;
 
-    if (iterator->is_done || kafka_remaining(cursor) == 0) {
+    if (iterator->is_done || kafka_declared_remaining(cursor) == 0) {
         iterator->is_done = true;
         return KAFKA_ITEM_END;
     }

@@ -46,7 +46,7 @@ static void fill_from_unknown(struct kafka_record_set_entry *entry)
 
 enum kafka_item_status kafka_record_set_next(struct kafka_cursor *cursor, struct kafka_record_set_entry *entry)
 {
-    if (kafka_remaining(cursor) == 0 || cursor->offset >= cursor->captured) {
+    if (kafka_declared_remaining(cursor) == 0 || cursor->offset >= cursor->captured) {
         return KAFKA_ITEM_END;
     }
     entry->offset = cursor->offset;
@@ -159,7 +159,7 @@ bool kafka_record_set_find_batch(struct kafka_cursor *cursor, size_t end, size_t
         const uint8_t *magic = copy.data + copy.offset + KAFKA_BATCH_MAGIC;
         size_t candidates = MIN(last, end - 1) - copy.offset + 1;
         const uint8_t *found = memchr(magic, 2, candidates);
-        size_t skipped = found != NULL ? (size_t)(found - magic) : last - copy.offset;
+        size_t skipped = found != NULL ? (size_t)(found - magic) : candidates;
         if (!charge(budget, skipped) || found == NULL) {
             return false;
         }

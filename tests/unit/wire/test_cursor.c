@@ -82,7 +82,7 @@ static void check_value(enum parser parser, const void *bytes, size_t size, int6
     assert_int_equal(read_with(parser, &cursor, true, &value), KAFKA_OK);
     assert_int_equal(cursor.offset, 2 + size);
     assert_int_equal(value, expected);
-    assert_int_equal(kafka_remaining(&cursor), 0);
+    assert_int_equal(kafka_declared_remaining(&cursor), 0);
     close_cursor(&cursor);
 
     for (size_t missing = 1; missing <= size; missing++) {
@@ -263,7 +263,7 @@ static void test_need(void **state)
     assert_int_equal(kafka_need(&cursor, 6), KAFKA_TRUNCATED);
     assert_int_equal(kafka_need(&cursor, 7), KAFKA_SHORT);
     assert_int_equal(kafka_need(&cursor, SIZE_MAX), KAFKA_SHORT);
-    assert_int_equal(kafka_remaining(&cursor), 6);
+    assert_int_equal(kafka_declared_remaining(&cursor), 6);
     cursor.offset = 9; /* past the captured length */
     assert_int_equal(kafka_need(&cursor, 1), KAFKA_TRUNCATED);
 }

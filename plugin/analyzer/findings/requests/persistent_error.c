@@ -327,7 +327,7 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
 {
     add_defects(context, message, set,
                 (struct kafka_record_defects){
-                    .rejection = kafka_rejection_of_set(set->request, kafka_remaining(&set->records))});
+                    .rejection = kafka_rejection_of_set(set->request, kafka_declared_remaining(&set->records))});
 }
 
 static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)

@@ -69,7 +69,7 @@ static bool on_entry(void *state, const struct kafka_decoded *message, const str
     if (producer->request == message->exchange) {
         return false;
     }
-    bool is_single = kafka_list_count(kafka_record_sets(message)) == 1 && kafka_remaining(&entries->cursor) == 0 &&
+    bool is_single = kafka_list_count(kafka_record_sets(message)) == 1 && kafka_declared_remaining(&entries->cursor) == 0 &&
                      kafka_entry_offset_count(&entries->entry) == 1;
     kafka_streak_add(&producer->streak, &rule, &message->info.at,
                      is_single && producer->request != NULL &&

@@ -133,7 +133,7 @@ static void add_set(struct walk *walk, const struct kafka_record_set *set)
     row[COLUMN_ERROR] = kafka_cell_if(!walk->is_produce, kafka_cell_error(set->error));
     row[COLUMN_RECORDS] = kafka_cell_integer(0);
     row[COLUMN_COUNTED] = kafka_cell_integer(0);
-    row[COLUMN_BYTES] = kafka_cell_integer((int64_t)kafka_remaining(&set->records));
+    row[COLUMN_BYTES] = kafka_cell_integer((int64_t)kafka_declared_remaining(&set->records));
     row[COLUMN_FETCH_OFFSET] = kafka_cell_nonnegative(set->fetch_offset);
     row[COLUMN_HIGH_WATERMARK] = kafka_cell_nonnegative(set->high_watermark);
     row[COLUMN_LAST_STABLE_OFFSET] = kafka_cell_nonnegative(set->last_stable_offset);

@@ -7,7 +7,7 @@
 
 static bool read_fixed(struct kafka_cursor *cursor, int64_t size, struct kafka_span *span)
 {
-    if ((uint64_t)size > kafka_remaining(cursor)) {
+    if ((uint64_t)size > kafka_declared_remaining(cursor)) {
         return false;
     }
     *span = (struct kafka_span){.offset = cursor->offset, .length = (size_t)size};

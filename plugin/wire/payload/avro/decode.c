@@ -90,7 +90,7 @@ static const struct kafka_avro_member *read_choice(struct decoder *decoder, cons
 
 static bool read_fixed(struct decoder *decoder, int64_t size, struct kafka_value_event *event)
 {
-    if (!require(decoder, (uint64_t)size <= kafka_remaining(&decoder->cursor),
+    if (!require(decoder, (uint64_t)size <= kafka_declared_remaining(&decoder->cursor),
                  size < 0 ? "negative length" : "unexpected end of data")) {
         return false;
     }
@@ -121,7 +121,7 @@ static bool read_little_endian(struct decoder *decoder, int size, struct kafka_v
 {
     uint64_t bits = 0;
 
-    if (!require(decoder, (size_t)size <= kafka_remaining(&decoder->cursor), "unexpected end of data")) {
+    if (!require(decoder, (size_t)size <= kafka_declared_remaining(&decoder->cursor), "unexpected end of data")) {
         return false;
     }
     for (int i = 0; i < size; i++) {
@@ -172,12 +172,12 @@ static bool read_big_decimal(struct decoder *decoder, struct kafka_value_event *
     struct kafka_cursor inner = {event->bytes, 0, event->size, event->size};
     int32_t size;
     if (kafka_read_varint(&inner, &size) != KAFKA_OK || size <= 0 || size > KAFKA_DECIMAL_MAX_BYTES ||
-        (size_t)size > kafka_remaining(&inner)) {
+        (size_t)size > kafka_declared_remaining(&inner)) {
         return true;
     }
     const uint8_t *unscaled = inner.data + inner.offset;
     inner.offset += (size_t)size;
-    if (kafka_read_varint(&inner, &event->scale) == KAFKA_OK && kafka_remaining(&inner) == 0) {
+    if (kafka_read_varint(&inner, &event->scale) == KAFKA_OK && kafka_declared_remaining(&inner) == 0) {
         event->kind = KAFKA_VALUE_DECIMAL;
         event->bytes = unscaled;
         event->size = (size_t)size;
@@ -192,7 +192,7 @@ static bool read_variable_decimal(struct decoder *decoder, struct kafka_value_ev
     int32_t size;
 
     if (kafka_read_varint(&cursor, &event->scale) != KAFKA_OK || kafka_read_varint(&cursor, &size) != KAFKA_OK ||
-        size <= 0 || size > KAFKA_DECIMAL_MAX_BYTES || (size_t)size > kafka_remaining(&cursor)) {
+        size <= 0 || size > KAFKA_DECIMAL_MAX_BYTES || (size_t)size > kafka_declared_remaining(&cursor)) {
         return false;
     }
     decoder->cursor = cursor;
