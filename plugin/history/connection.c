@@ -26,6 +26,15 @@ struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
     return connection;
 }
 
+bool kafka_connection_end_trials(struct kafka_connection *connection, uint32_t frame)
+{
+    kafka_trials_settle(&connection->trials);
+    if (connection->trials.has_refused) {
+        kafka_ranges_add(&connection->untried_frames, connection->scope, (struct kafka_tcp_span){frame, frame + INT64_C(1)});
+    }
+    return !connection->trials.has_refused;
+}
+
 void kafka_connection_update_endpoints(struct kafka_connection *connection)
 {
     const struct kafka_tcp *tcp = connection->tcp;

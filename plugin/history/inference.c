@@ -67,7 +67,12 @@ const struct kafka_assumption *kafka_infer_response(struct kafka_history *histor
         assumption = wmem_new(connection->scope, struct kafka_assumption);
         assumption->key = key;
         kafka_assumptions_made++;
-        assumption->count = kafka_guess_response(bytes, assumption->guesses, KAFKA_MAX_GUESSES);
+        assumption->count = 0;
+        kafka_trials_begin(&connection->trials);
+        if (kafka_trials_allow(&connection->trials)) {
+            assumption->count = kafka_guess_response(bytes, assumption->guesses, KAFKA_MAX_GUESSES);
+        }
+        (void)kafka_connection_end_trials(connection, pdu->frame);
         if (assumption->count <= KAFKA_MAX_GUESSES) {
             filter_by_seen_versions(connection, pdu->frame, assumption);
         }

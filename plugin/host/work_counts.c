@@ -32,6 +32,7 @@ static void log_work(void)
     log_count("parser_checksums", kafka_parser_checksums);
     log_count("parser_decompressions", kafka_parser_decompressions);
     log_count("walks", kafka_walk_count);
+    log_count("bytes_examined", kafka_bytes_examined);
     log_count("tracked_connections", kafka_tracked_connections);
     log_count("stored_segments", kafka_stored_segments);
 }

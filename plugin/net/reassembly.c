@@ -63,6 +63,8 @@ struct kafka_stream {
     int64_t position; /* of the latest segment */
     size_t size;      /* cost of the pieces */
     size_t max_pending;
+    GByteArray *joined; /* the bytes of the framer's latest call if it waits for one more segment, or else NULL */
+    int64_t joined_start; /* their position */
     struct kafka_ranges discarded; /* undecoded bytes and gaps that a limit has made the stream give up */
 };
 
@@ -176,8 +178,16 @@ static void give_up(struct kafka_stream *stream, int64_t start, int64_t end)
     kafka_ranges_add(&stream->discarded, stream->pool->scope, (struct kafka_tcp_span){start, end});
 }
 
+static void free_joined(struct kafka_stream *stream)
+{
+    if (stream->joined != NULL) {
+        g_byte_array_unref(g_steal_pointer(&stream->joined));
+    }
+}
+
 static void discard_piece(struct piece *piece)
 {
+    free_joined(piece->stream);
     if (!piece->is_decoded) {
         give_up(piece->stream, piece->start, piece->end);
     }
@@ -298,32 +308,54 @@ static void copy_pending(const struct kafka_stream_run *run, uint8_t *bytes)
     }
 }
 
-bool kafka_stream_copy_pending(const struct kafka_stream *stream, wmem_allocator_t *scope,
-                               struct kafka_reassembled *message)
+bool kafka_stream_find_pending(const struct kafka_stream *stream, struct kafka_fragment *pending)
 {
-    struct kafka_stream_run *run = list_first(&stream->runs);
+    const struct kafka_stream_run *run = list_first(&stream->runs);
 
     if (stream->run_count != 1 || stream->discarded.count > 0 || run->consumed == run->end) {
         return false;
     }
-    uint32_t length = (uint32_t)(run->end - run->consumed);
-    uint8_t *bytes = wmem_alloc0(scope, length);
-    copy_pending(run, bytes);
-    *message = (struct kafka_reassembled){.length = length, .captured = length, .bytes = bytes};
-    message->fragments =
-        kafka_stream_fragments(&(struct kafka_stream_data){.run = run}, length, scope, &message->fragment_count);
-    for (uint32_t i = 0; i < message->fragment_count; i++) {
-        message->frame = MAX(message->frame, message->fragments[i].at.frame);
-    }
+    const struct piece *last = list_item(&run->pending, run->pending.previous);
+    *pending = (struct kafka_fragment){last->at, (uint32_t)run->consumed, (uint32_t)(run->end - run->consumed)};
     return true;
 }
 
-/* Passes the pending bytes to the framer. `last` is the last of their pieces. */
-static void frame(struct kafka_stream_run *run, const struct piece *last, const struct framer *framer)
+struct kafka_reassembled kafka_stream_copy_pending(const struct kafka_stream *stream, wmem_allocator_t *scope)
 {
+    struct kafka_stream_run *run = list_first(&stream->runs);
+    uint32_t length = (uint32_t)(run->end - run->consumed);
+    uint8_t *bytes = wmem_alloc0(scope, length);
+    struct kafka_reassembled message = {.length = length, .captured = length, .bytes = bytes};
+
+    copy_pending(run, bytes);
+    message.fragments =
+        kafka_stream_fragments(&(struct kafka_stream_data){.run = run}, length, scope, &message.fragment_count);
+    for (uint32_t i = 0; i < message.fragment_count; i++) {
+        message.frame = MAX(message.frame, message.fragments[i].at.frame);
+    }
+    return message;
+}
+
+/* Returns whether stream->joined has the run's pending bytes before the piece `last`. */
+static bool is_joined_up_to(const struct kafka_stream_run *run, const struct piece *last)
+{
+    const struct kafka_stream *stream = run->stream;
+
+    return stream->joined != NULL && stream->joined_start == run->consumed &&
+           stream->joined_start + stream->joined->len == last->start;
+}
+
+/* Sets stream->joined to the captured pending bytes. `last` is the last of their pieces. */
+static void join_pending(struct kafka_stream_run *run, const struct piece *last)
+{
+    struct kafka_stream *stream = run->stream;
     const struct piece *first = last;
     const struct piece *piece;
 
+    if (is_joined_up_to(run, last)) {
+        g_byte_array_append(stream->joined, last->bytes, (unsigned)captured_of(last));
+        return;
+    }
     /* If a piece was discarded, framing resumes after it. */
     while ((piece = list_item(&run->pending, first->in_run.previous)) != NULL && piece->end == first->start) {
         first = piece;
@@ -331,24 +363,38 @@ static void frame(struct kafka_stream_run *run, const struct piece *last, const 
     consume(run, first->start, false);
     size_t captured = (size_t)(last->start - run->consumed) + captured_of(last);
     uint8_t *bytes = g_malloc(captured);
+    copy_pending(run, bytes);
+    free_joined(stream);
+    stream->joined = g_byte_array_new_take(bytes, captured);
+    stream->joined_start = run->consumed;
+}
+
+/* Passes the pending bytes to the framer. `last` is the last of their pieces. */
+static void frame(struct kafka_stream_run *run, const struct piece *last, const struct framer *framer)
+{
+    struct kafka_stream *stream = run->stream;
+
+    join_pending(run, last);
     struct kafka_stream_data data = {.run = run,
                                      .state = run->state,
                                      .sequence = (uint32_t)run->consumed,
                                      .length = (size_t)(run->end - run->consumed),
-                                     .captured = captured,
-                                     .bytes = bytes,
+                                     .captured = stream->joined->len,
+                                     .bytes = stream->joined->data,
                                      .is_final = is_final(last)};
-    if (captured > 0) {
-        copy_pending(run, bytes);
+    if (data.captured > 0) {
         framer->function(framer->context, &data);
     }
-    g_free(bytes);
     if (data.is_final) {
         consume(run, run->end, false);
     }
     run->needed = run->consumed < run->end ? data.needed : 0;
     run->has_boundary = data.has_boundary;
     run->is_certain = data.is_certain;
+    /* Keep the bytes if the next segment will be appended to them, so that they are not copied again. */
+    if (run->consumed != stream->joined_start || run->needed > 0) {
+        free_joined(stream);
+    }
 }
 
 /* Returns whether the run's next piece was decoded by another run, and is not known to lie inside a real message. */
@@ -542,6 +588,7 @@ void kafka_stream_abandon(struct kafka_stream *stream, uint32_t sequence)
 
     if (run != NULL && run->end <= position_of(stream, sequence)) {
         consume(run, run->end, false);
+        free_joined(stream);
     }
 }
 
@@ -582,7 +629,9 @@ struct kafka_stream_pool *kafka_stream_pool_new(wmem_allocator_t *scope, size_t 
 void kafka_stream_pool_clear(struct kafka_stream_pool *pool)
 {
     while (pool->size > 0) {
-        free_piece(oldest_piece(pool));
+        struct piece *piece = oldest_piece(pool);
+        free_joined(piece->stream);
+        free_piece(piece);
     }
 }
 

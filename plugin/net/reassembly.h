@@ -114,11 +114,13 @@ struct kafka_fragment *kafka_stream_fragments(const struct kafka_stream_data *da
                                               wmem_allocator_t *scope, uint32_t *count);
 
 /*
- * Copies the bytes that wait for the rest of their message into `*message`, except for its `to_broker`. Its pointers
- * are allocated in `scope`. Returns false if there are none, or the stream has a gap or has discarded bytes.
+ * Finds the bytes that wait for the rest of their message, in constant time. `pending->at` is that of the last one.
+ * Returns false if there are none, or the stream has a gap or has discarded bytes.
  */
-bool kafka_stream_copy_pending(const struct kafka_stream *stream, wmem_allocator_t *scope,
-                               struct kafka_reassembled *message);
+bool kafka_stream_find_pending(const struct kafka_stream *stream, struct kafka_fragment *pending);
+
+/* Copies the bytes that kafka_stream_find_pending() has found. The pointers are allocated in `scope`. */
+struct kafka_reassembled kafka_stream_copy_pending(const struct kafka_stream *stream, wmem_allocator_t *scope);
 
 /* Returns the framer's state at the end of the stream, or NULL before the first byte. */
 const void *kafka_stream_last_state(const struct kafka_stream *stream);

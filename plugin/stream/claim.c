@@ -48,7 +48,7 @@ static bool starts_with_faulty_request(const struct kafka_call *call)
         return false;
     }
     const struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
-    return (kafka_find_request_readings(&bytes).kinds & 1U << KAFKA_READING_HEADER) != 0;
+    return (kafka_find_request_readings(&bytes, &call->connection->trials).kinds & 1U << KAFKA_READING_HEADER) != 0;
 }
 
 /*
@@ -118,9 +118,7 @@ bool kafka_should_claim(struct kafka_call *call)
     if (call->direction->sync != KAFKA_SYNC_LOST) {
         return true;
     }
-    bool is_found = kafka_search(call, 0, kafka_hint_at(call, 0), &unsure) < call->length;
-    call->probe_count = 0;
-    if (is_found) {
+    if (kafka_search(call, 0, kafka_hint_at(call, 0), &unsure) < call->length) {
         return true;
     }
     /* Zeros that overtake the client's first bytes may be the padding of a TLS hello. */

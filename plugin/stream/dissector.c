@@ -15,6 +15,7 @@
 #include "host/tcp.h"
 #include "host/tcp_hook.h"
 #include "host/tls_order.h"
+#include "host/tree.h"
 #include "analyzer/analyzer.h"
 #include "stream/exported_pdus.h"
 #include "stream/foreign.h"
@@ -24,9 +25,22 @@
 #include "stream/proxy.h"
 #include "stream/roles.h"
 #include "view/capture.h"
+#include "view/item/expert.h"
 #include "view/packet.h"
 #include "view/pdu/pdu.h"
 #include "view/pdu/request_start.h"
+
+/* Reports if the connection's budget has refused a trial for this frame. */
+static void show_trial_limit(const struct kafka_call *call)
+{
+    const struct kafka_ranges *frames = &call->connection->untried_frames;
+    uint32_t frame = call->pinfo->num;
+
+    if (frames->count > 0 && kafka_ranges_next_gap(frames, frame) != frame) {
+        proto_tree *tree = kafka_tree_for_note(kafka_tree_unless_full(call));
+        proto_tree_add_expert(tree, call->pinfo, &ei_kafka_trial_limit, call->tvb, 0, 0);
+    }
+}
 
 /* Dissects decrypted data or an exported message, which the caller reassembles. Returns false if it is not Kafka. */
 static bool dissect_in_order(struct kafka_call *call)
@@ -68,12 +82,16 @@ static uint32_t sequence_of(const struct kafka_call *call, const struct tcpinfo 
 static struct kafka_call new_call(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree)
 {
     unsigned captured = tvb_captured_length(tvb);
+    struct kafka_connection *connection = kafka_connection_get(pinfo);
 
+    if (!pinfo->fd->visited) {
+        kafka_trials_earn(&connection->trials, captured);
+    }
     return (struct kafka_call){
         .tvb = tvb,
         .pinfo = pinfo,
         .tree = tree,
-        .connection = kafka_connection_get(pinfo),
+        .connection = connection,
         .data = captured > 0 ? tvb_get_ptr(tvb, 0, (int)captured) : NULL,
         .length = tvb_reported_length(tvb),
         .captured = captured,
@@ -106,7 +124,11 @@ static int dissect(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, const st
     }
     kafka_find_client(&call);
     bool is_kafka = tcp != NULL ? kafka_plaintext_dissect(&call) : dissect_in_order(&call);
-    return is_kafka ? (int)tvb_reported_length(tvb) : 0;
+    if (!is_kafka) {
+        return 0;
+    }
+    show_trial_limit(&call);
+    return (int)tvb_reported_length(tvb);
 }
 
 /* Dissects the bytes after a PROXY header of `size` bytes. */
@@ -254,6 +276,7 @@ int kafka_dissect_exported(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree, 
         return call_data_dissector(message.tvb, pinfo, tree);
     }
     (void)dissect_in_order(&call);
+    show_trial_limit(&call);
     kafka_analyzer_show_findings(tvb, pinfo, tree);
     return (int)tvb_captured_length(tvb);
 }

@@ -250,14 +250,15 @@ static struct kafka_segment_range range_of(const struct kafka_call *segment, uin
     return (struct kafka_segment_range){segment->connection, segment->to_broker, sequence, length};
 }
 
-static void show_stored(struct kafka_call *segment, const struct kafka_pdu *pdu)
+/* Shows a PDU in a later pass. `reassembled` has its bytes, or is NULL if the segment has all of them. */
+static void show_stored(struct kafka_call *segment, const struct kafka_pdu *pdu, const struct kafka_reassembled *reassembled)
 {
     const struct kafka_boundary boundary = kafka_boundary_of_pdu(pdu);
     const struct kafka_segment_range range = range_of(segment, pdu->sequence, pdu->size);
     size_t offset = pdu->sequence - segment->sequence;
 
-    if (pdu->reassembled != NULL) {
-        struct kafka_call message = show_reassembled(segment, pdu->reassembled);
+    if (reassembled != NULL) {
+        struct kafka_call message = show_reassembled(segment, reassembled);
         kafka_show_boundary(&message, 0, &boundary);
     } else if (pdu->kind == KAFKA_PDU_SKIP) {
         /* Once their message has been reassembled, these bytes are an ordinary segment of it. */
@@ -267,6 +268,16 @@ static void show_stored(struct kafka_call *segment, const struct kafka_pdu *pdu)
     } else if (pdu->kind == KAFKA_PDU_STUB || offset + KAFKA_LENGTH_SIZE <= segment->captured) {
         kafka_show_boundary(segment, offset, &boundary);
     }
+}
+
+/* Shows the message whose bytes are still pending at the end of the stream. */
+static void show_overlong(struct kafka_call *segment, const struct kafka_pdu *pdu)
+{
+    const struct kafka_stream *stream = segment->connection->streams[segment->to_broker];
+    struct kafka_reassembled message = kafka_stream_copy_pending(stream, segment->pinfo->pool);
+
+    message.to_broker = segment->to_broker;
+    show_stored(segment, pdu, message.fragment_count > 1 ? &message : NULL);
 }
 
 static bool ends_in_segment(const struct kafka_pdu *pdu, const struct kafka_call *segment)
@@ -287,13 +298,13 @@ static bool revisit(struct kafka_call *segment)
         /* The frame number of a packet that a read filter dropped is reused. */
         if (pdu->key == segment->sequence && pdu->to_broker == segment->to_broker) {
             kafka_frame_set_pdu(segment->pinfo, connection, i);
-            show_stored(segment, pdu);
+            show_stored(segment, pdu, pdu->reassembled);
         }
     }
     const struct kafka_overlong *overlong =
         kafka_is_final_pass_or_retap(segment->pinfo) ? kafka_find_overlong(connection, segment->to_broker) : NULL;
     if (overlong != NULL && overlong->pdu.frame == frame_number && ends_in_segment(&overlong->pdu, segment)) {
-        show_stored(segment, &overlong->pdu);
+        show_overlong(segment, &overlong->pdu);
     }
     return kafka_fragments_show_links(segment->tvb, segment->pinfo, segment->tree, &range) > 0;
 }

@@ -33,8 +33,8 @@ bool kafka_is_possible_length(const struct kafka_call *call, int32_t length);
  */
 enum kafka_match kafka_probe_length(const struct kafka_call *call, size_t offset, int32_t *length);
 
-/* Probes for a message using its header, the available part of its body and `hint`. May increment call->probe_count. */
-enum kafka_match kafka_probe(struct kafka_call *call, size_t offset, enum kafka_hint hint);
+/* Probes for a message using its header, the available part of its body and `hint`. */
+enum kafka_match kafka_probe(const struct kafka_call *call, size_t offset, enum kafka_hint hint);
 
 /*
  * Returns whether the complete message at `offset` is an anchor, a match strong enough to resynchronize on: a request

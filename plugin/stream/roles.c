@@ -138,7 +138,9 @@ void kafka_find_client(struct kafka_call *call)
 {
     call->to_broker = is_to_broker(call->connection, call->pinfo);
     if (call->first_pass && call->connection->client == NULL) {
+        kafka_trials_begin(&call->connection->trials);
         find_client(call);
+        (void)kafka_connection_end_trials(call->connection, call->pinfo->num);
         /* Fall back on the port. That gives the same result for every packet, so once is enough. */
         if (call->connection->client == NULL && call->connection->broker.endpoint.length == 0) {
             set_endpoints(call->connection, call->pinfo, call->to_broker);

@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Probes each byte offset in turn, and takes the first match. Record data can resemble a message, so a match is
- * rejected if an anchor (kafka_is_anchor()) starts inside it, unless it is an anchor itself. The search gives up after
- * MAX_PROBES schema checks in one call.
+ * rejected if an anchor (kafka_is_anchor()) starts inside it, unless it is an anchor itself.
  */
 #include "compat.h"
 
 #include "stream/search.h"
 
 #include "wire/header.h"
-
-/* Maximum schema checks per call while searching, to bound the work on crafted input. */
-#define MAX_PROBES 256
+#include "wire/walk.h"
 
 enum kafka_hint kafka_hint_at(const struct kafka_call *call, size_t offset)
 {
     bool starts_segment = offset == 0 ? call->at_segment_start : offset == call->buffered;
 
     return starts_segment ? KAFKA_HINT_SEGMENT : KAFKA_HINT_NONE;
+}
+
+/* Counts one more offset, and returns whether the connection's budget allows probing it. */
+static bool may_try_offset(const struct kafka_call *call)
+{
+    kafka_bytes_examined++;
+    return kafka_trials_allow(&call->connection->trials);
 }
 
 /* Returns whether an anchor starts at `offset` and ends within the bytes that no earlier call has seen. */
@@ -43,7 +47,7 @@ size_t kafka_find_anchor(struct kafka_call *call, size_t from, size_t end)
     if (!call->to_broker && !kafka_connection_awaits_response(call->connection)) {
         return end;
     }
-    for (size_t offset = from; offset + KAFKA_LENGTH_SIZE < last && call->probe_count < MAX_PROBES; offset++) {
+    for (size_t offset = from; offset + KAFKA_LENGTH_SIZE < last && may_try_offset(call); offset++) {
         if (starts_new_anchor(call, offset)) {
             return offset;
         }
@@ -70,7 +74,7 @@ static bool overlaps_anchor(struct kafka_call *call, size_t offset)
 size_t kafka_search(struct kafka_call *call, size_t from, enum kafka_hint hint, size_t *unsure)
 {
     *unsure = call->length;
-    for (size_t offset = from; offset < call->captured && call->probe_count < MAX_PROBES; offset++) {
+    for (size_t offset = from; offset < call->captured && may_try_offset(call); offset++) {
         bool is_hinted = offset == from && hint != KAFKA_HINT_NONE;
         enum kafka_match match = kafka_probe(call, offset, is_hinted ? hint : kafka_hint_at(call, offset));
         if (match == KAFKA_MATCH_YES && !overlaps_anchor(call, offset)) {

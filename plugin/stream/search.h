@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Resynchronization: scans for the next message when its position is unknown. The work per call is limited; once the
- * limit is reached, the searches find nothing.
+ * Resynchronization: scans for the next message when its position is unknown. The searches draw on the connection's
+ * budget for trials, which must have begun. They find nothing once it runs out.
  */
 #ifndef KAFKA_STREAM_SEARCH_H
 #define KAFKA_STREAM_SEARCH_H

@@ -6,6 +6,40 @@
 #include "wire/text/kind.h"
 #include "wire/walk.h"
 
+/*
+ * The allowances, in bytes examined. That for a segment covers trying every schema, or every common mistake, on a small
+ * message. Valid traffic needs a fraction of them, even if most of its packets are missing.
+ */
+#define INITIAL_ALLOWANCE     (INT64_C(256) * 1024)
+#define ALLOWANCE_PER_SEGMENT 8192
+#define ALLOWANCE_PER_BYTE    64
+
+void kafka_trials_earn(struct kafka_trial_budget *budget, size_t captured)
+{
+    budget->balance += ALLOWANCE_PER_SEGMENT + ALLOWANCE_PER_BYTE * (int64_t)captured;
+}
+
+void kafka_trials_begin(struct kafka_trial_budget *budget)
+{
+    budget->mark = kafka_bytes_examined;
+    budget->has_refused = false;
+}
+
+void kafka_trials_settle(struct kafka_trial_budget *budget)
+{
+    budget->balance -= (int64_t)(kafka_bytes_examined - budget->mark);
+    budget->mark = kafka_bytes_examined;
+}
+
+bool kafka_trials_allow(struct kafka_trial_budget *budget)
+{
+    kafka_trials_settle(budget);
+    if (budget->balance + INITIAL_ALLOWANCE <= 0) {
+        budget->has_refused = true;
+    }
+    return !budget->has_refused;
+}
+
 const struct kafka_message *kafka_fit_layout(const struct kafka_cursor *body, const struct kafka_message *message,
                                              int16_t version)
 {

@@ -11,6 +11,32 @@
 #include "wire/cursor.h"
 #include "wire/schema/schema.h"
 
+/*
+ * Limits the trial parsing of one connection in proportion to its bytes. A trial is work on bytes whose meaning is not
+ * known: a search for a message, a parse with an assumed length or schema, or another look at buffered bytes. Crafted
+ * input can otherwise cause a trial of the whole buffer for each small message.
+ *
+ * Trials cost what they add to kafka_bytes_examined (walk.h) after kafka_trials_begin(). A trial is never interrupted,
+ * so the last one may leave a debt. Must be zero-initialized.
+ */
+struct kafka_trial_budget {
+    int64_t balance;  /* bytes earned minus bytes examined */
+    uint64_t mark;    /* kafka_bytes_examined when the balance was last updated */
+    bool has_refused; /* a trial was refused since kafka_trials_begin() */
+};
+
+/* Adds the allowance for a segment with `captured` bytes of payload. */
+void kafka_trials_earn(struct kafka_trial_budget *budget, size_t captured);
+
+/* Starts to count. Calls must not be nested. */
+void kafka_trials_begin(struct kafka_trial_budget *budget);
+
+/* Deducts the cost of the trials so far. */
+void kafka_trials_settle(struct kafka_trial_budget *budget);
+
+/* Deducts the cost of the trials so far, and returns whether another one may start. */
+bool kafka_trials_allow(struct kafka_trial_budget *budget);
+
 /* Ordered by increasing confidence, so values can be compared. */
 enum kafka_fit {
     KAFKA_FIT_NONE,

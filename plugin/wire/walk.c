@@ -22,6 +22,7 @@ struct walk {
     bool is_malformed; /* a problem other than truncation was reported */
     bool is_truncated; /* truncation was reported, so nothing more can be read */
     unsigned depth;
+    size_t skipped; /* captured bytes of opaque values */
 };
 
 /* Whether the walk can continue. */
@@ -286,6 +287,14 @@ static int32_t size_of_characters(const struct kafka_cursor *cursor, int32_t cou
     return (int32_t)size;
 }
 
+/* Notes that the next `length` bytes cost no work. */
+static void skip_opaque(struct walk *walk, size_t length)
+{
+    size_t captured = kafka_captured_remaining(walk->cursor);
+
+    walk->skipped += length < captured ? length : captured;
+}
+
 static enum step walk_sized(struct walk *walk, const struct kafka_field *field, int32_t index)
 {
     struct kafka_cursor *cursor = walk->cursor;
@@ -304,6 +313,9 @@ static enum step walk_sized(struct walk *walk, const struct kafka_field *field, 
     leaf.value.length = length > 0 ? (size_t)length : 0;
     leaf.length = cursor->offset - start + leaf.value.length;
     walk->visitor->leaf(walk->context, &leaf);
+    if (field->type != KAFKA_TYPE_STRING) {
+        skip_opaque(walk, leaf.value.length);
+    }
     if (leaf.value.offset + leaf.value.length > cursor->captured) {
         enum step step = stop_at(walk, KAFKA_TRUNCATED, field, index, leaf.value.length);
         cursor->offset = cursor->captured;
@@ -563,6 +575,17 @@ static enum kafka_walk_result result_of(const struct walk *walk, enum step step)
 }
 
 uint64_t kafka_walk_count;
+uint64_t kafka_bytes_examined;
+
+/* Counts the bytes of a finished walk that began at `start`. */
+static void count_examined(const struct walk *walk, size_t start)
+{
+    size_t unexamined_end = start + walk->skipped;
+
+    if (walk->cursor->offset > unexamined_end) {
+        kafka_bytes_examined += walk->cursor->offset - unexamined_end;
+    }
+}
 
 enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
                                   const struct kafka_visitor *visitor, void *context)
@@ -575,10 +598,12 @@ enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafk
         .deviation = message->deviation,
         .flexible = kafka_versions_has(message->flexible, version),
     };
+    size_t start = cursor->offset;
     enum step step = walk_struct_body(&walk, message->body, NULL);
     size_t captured_limit = cursor->limit < cursor->captured ? cursor->limit : cursor->captured;
 
     kafka_walk_count++;
+    count_examined(&walk, start);
     if (step == STEP_CONTINUE && cursor->offset < cursor->limit) {
         report(&walk, KAFKA_PROBLEM_TRAILING_BYTES, NULL, -1, cursor->offset, kafka_declared_remaining(cursor), 0);
     } else if (step == STEP_STOP && !walk.is_truncated && cursor->offset < captured_limit) {
@@ -591,8 +616,11 @@ enum kafka_walk_result kafka_walk_header_tags(struct kafka_cursor *cursor, const
                                               void *context)
 {
     struct walk walk = {.cursor = cursor, .visitor = visitor, .context = context, .flexible = true};
+    size_t start = cursor->offset;
+    enum step step = walk_tags(&walk, NULL);
 
-    return result_of(&walk, walk_tags(&walk, NULL));
+    count_examined(&walk, start);
+    return result_of(&walk, step);
 }
 
 static void noop_leaf(void *context, const struct kafka_leaf *leaf)

@@ -110,6 +110,12 @@ enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafk
 /* Number of calls of kafka_walk() since Wireshark started. For tests. */
 extern uint64_t kafka_walk_count;
 
+/*
+ * Bytes examined since Wireshark started, which is the measure of struct kafka_trial_budget (fit.h). A walk adds the
+ * bytes that it passes, except for the opaque values that it steps over. Searches and copies add theirs too.
+ */
+extern uint64_t kafka_bytes_examined;
+
 /* Like kafka_walk(), but for the tag section of request header v2 or response header v1, which has no known tags. */
 enum kafka_walk_result kafka_walk_header_tags(struct kafka_cursor *cursor, const struct kafka_visitor *visitor,
                                               void *context);

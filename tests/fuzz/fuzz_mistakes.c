@@ -20,7 +20,7 @@
 static void check_readings(const struct kafka_cursor *bytes, struct kafka_message_type type)
 {
     uint64_t walks = kafka_walk_count;
-    const struct kafka_readings readings = kafka_find_readings(bytes, type);
+    const struct kafka_readings readings = kafka_find_readings(bytes, type, NULL);
 
     REQUIRE(kafka_walk_count - walks <= MAX_WALKS);
     REQUIRE((readings.count == 0) == kafka_clause_is_empty(&readings.mistake));

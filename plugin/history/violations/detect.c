@@ -23,6 +23,7 @@ struct diagnosis {
     enum kafka_violation_kind kind;
     struct kafka_clause defect;
     struct kafka_clause mistake;
+    struct kafka_readings readings; /* of an invalid message */
 };
 
 static struct kafka_violation *add_violation(const struct kafka_history *history, struct kafka_connection *connection,
@@ -69,10 +70,10 @@ static bool has_known_version(const struct kafka_exchange *exchange)
 static struct kafka_readings find_readings(const struct kafka_decoded *message, const struct kafka_cursor *bytes)
 {
     const struct kafka_exchange *exchange = message->exchange;
+    const struct kafka_message_type type = {kafka_api_find(exchange->api_key), exchange->api_version,
+                                            message->info.is_request, message->pdu->has_wrong_id};
 
-    return kafka_find_readings(bytes,
-                               (struct kafka_message_type){kafka_api_find(exchange->api_key), exchange->api_version,
-                                                           .is_request = message->info.is_request});
+    return kafka_find_readings(bytes, type, &message->connection->trials);
 }
 
 static bool check_length(const struct kafka_decoded *message, const struct kafka_cursor *bytes,
@@ -165,9 +166,7 @@ static bool check_header(const struct kafka_decoded *message, const struct kafka
     }
     diagnosis->kind = KAFKA_VIOLATION_MALFORMED;
     kafka_clause_append(&diagnosis->defect, "The header is malformed");
-    if (has_known_version(message->exchange)) {
-        diagnosis->mistake = find_readings(message, bytes).mistake;
-    }
+    diagnosis->mistake = diagnosis->readings.mistake;
     return message->connection->has_valid_request || kafka_request_has_client_id(bytes) ||
            !kafka_clause_is_empty(&diagnosis->mistake);
 }
@@ -235,15 +234,15 @@ static bool check_body(const struct kafka_decoded *message, const struct kafka_c
     if (defect.kind == KAFKA_DEFECT_NONE) {
         return false;
     }
-    const struct kafka_readings readings = find_readings(message, bytes);
+    const struct kafka_readings *readings = &diagnosis->readings;
     bool may_be_harmless = message->info.is_request && defect.kind == KAFKA_DEFECT_TRAILING_BYTES;
-    if (may_be_harmless && !is_misread(message, &body, &defect, &readings)) {
+    if (may_be_harmless && !is_misread(message, &body, &defect, readings)) {
         return false;
     }
-    bool is_own_explanation = defect.kind == KAFKA_DEFECT_VALUE && readings.count == 0;
+    bool is_own_explanation = defect.kind == KAFKA_DEFECT_VALUE && readings->count == 0;
     diagnosis->kind = KAFKA_VIOLATION_MALFORMED;
     diagnosis->defect = defect.description;
-    diagnosis->mistake = is_own_explanation ? defect.description : readings.mistake;
+    diagnosis->mistake = is_own_explanation ? defect.description : readings->mistake;
     return true;
 }
 
@@ -388,7 +387,14 @@ void kafka_violations_track(const struct kafka_decoded *message, struct kafka_pd
 {
     struct diagnosis diagnosis = {0};
 
-    if (!find_violation(message, bytes, &diagnosis)) {
+    kafka_trials_begin(&message->connection->trials);
+    if (pdu->is_invalid && has_known_version(message->exchange)) {
+        diagnosis.readings = find_readings(message, bytes);
+        pdu->has_readings = diagnosis.readings.count > 0;
+    }
+    bool is_violation = find_violation(message, bytes, &diagnosis);
+    (void)kafka_connection_end_trials(message->connection, pdu->frame);
+    if (!is_violation) {
         if (message->exchange != NULL) {
             track_valid_message(message);
         }

@@ -13,6 +13,9 @@
 #define MIN_ABSURD_LENGTH (UINT32_C(1) << 30)
 #define MAX_USUAL_LENGTH  (UINT32_C(1) << 20)
 
+/* While a longer message arrives, it is examined only when its size has doubled. */
+#define MAX_ALWAYS_EXAMINED 16384
+
 struct kafka_violations *kafka_violations_of(struct kafka_connection *connection)
 {
     if (connection->violations == NULL) {
@@ -56,6 +59,14 @@ enum pending_kind {
     MALFORMED,
 };
 
+/* The latest examination of the bytes at the end of a stream. */
+struct kafka_pending_check {
+    uint32_t sequence;
+    uint32_t length;
+    enum pending_kind kind;
+    struct kafka_overlong overlong; /* valid unless they were IN_PROGRESS */
+};
+
 /* `bytes` is limited to the declared length. */
 static enum pending_kind classify_request(const struct kafka_cursor *bytes)
 {
@@ -82,50 +93,45 @@ static enum pending_kind classify_response(const struct kafka_cursor *bytes, con
     return kafka_fit_response(bytes, api, exchange->api_version) == KAFKA_FIT_NONE ? MALFORMED : IN_PROGRESS;
 }
 
-/* Returns the exchange of the pending bytes, which must include a correlation ID; or NULL. */
-static struct kafka_exchange *find_exchange(const struct kafka_connection *connection,
-                                            const struct kafka_reassembled *pending)
+/* Returns the exchange of the pending message that starts at `sequence`, or NULL. */
+static struct kafka_exchange *find_exchange(const struct kafka_connection *connection, bool to_broker, uint32_t sequence,
+                                            const struct kafka_cursor *bytes)
 {
     struct kafka_exchange *last = connection->last_request;
 
-    if (!pending->to_broker) {
-        return kafka_connection_peek(connection, (int32_t)kafka_load32(pending->bytes + KAFKA_LENGTH_SIZE));
+    if (!to_broker) {
+        return kafka_connection_find_request(connection, bytes);
     }
-    return last != NULL && last->request_sequence == pending->fragments[0].sequence ? last : NULL;
+    return last != NULL && last->request_sequence == sequence && kafka_is_same_request(last, bytes) ? last : NULL;
 }
 
-static struct kafka_overlong *new_overlong(const struct kafka_connection *connection,
-                                           const struct kafka_reassembled *pending, bool is_complete)
+/* Describes the message, except for where it ends. `bytes` is limited to the pending bytes. */
+static struct kafka_overlong describe_overlong(const struct kafka_connection *connection, bool to_broker,
+                                               const struct kafka_pending_check *check, const struct kafka_cursor *bytes)
 {
-    const struct kafka_fragment *last = &pending->fragments[pending->fragment_count - 1];
-    struct kafka_exchange *exchange = find_exchange(connection, pending);
+    struct kafka_exchange *exchange = find_exchange(connection, to_broker, check->sequence, bytes);
     bool is_sasl = exchange != NULL && kafka_is_sasl_api(exchange->api_key);
-    struct kafka_overlong *overlong = wmem_new(connection->scope, struct kafka_overlong);
+    bool is_complete = check->kind == COMPLETE;
+    struct kafka_overlong overlong;
 
-    overlong->message = *pending;
-    overlong->pdu = (struct kafka_pdu){
+    overlong.pdu = (struct kafka_pdu){
         .exchange = exchange,
-        .reassembled = pending->fragment_count > 1 ? &overlong->message : NULL,
-        .frame = last->at.frame,
-        .sequence = pending->fragments[0].sequence,
-        .size = pending->length,
+        .sequence = check->sequence,
         .valid_size = is_complete ? 0 : KAFKA_LENGTH_SIZE,
         .authentication = is_sasl ? kafka_authentications_count(connection->authentications) : 0,
-        .kind = pending->to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE,
-        .to_broker = pending->to_broker,
+        .kind = to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE,
+        .to_broker = to_broker,
         .has_wrong_length = is_complete,
     };
-    overlong->violation = (struct kafka_violation){
+    overlong.violation = (struct kafka_violation){
         .kind = is_complete ? KAFKA_VIOLATION_LENGTH : KAFKA_VIOLATION_MALFORMED,
-        .by_client = pending->to_broker,
-        .at = last->at,
+        .by_client = to_broker,
         .client = kafka_violation_client(connection, exchange),
         .exchange = exchange,
     };
     if (is_complete) {
-        const struct kafka_cursor bytes = {pending->bytes, KAFKA_LENGTH_SIZE, pending->length, pending->length};
-        const struct kafka_clause mistake = kafka_explain_length(&overlong->pdu, &bytes);
-        overlong->violation.mistake = kafka_store_clause(connection, &mistake);
+        const struct kafka_clause mistake = kafka_explain_length(&overlong.pdu, bytes);
+        overlong.violation.mistake = kafka_store_clause(connection, &mistake);
     }
     return overlong;
 }
@@ -136,47 +142,80 @@ static bool is_surely_swapped(uint32_t length)
     return length >= MIN_ABSURD_LENGTH && GUINT32_SWAP_LE_BE(length) <= MAX_USUAL_LENGTH;
 }
 
-static enum pending_kind classify_pending(const struct kafka_connection *connection,
-                                          const struct kafka_reassembled *pending)
+/* `pending` is positioned after the length prefix, and limited to the pending bytes. */
+static enum pending_kind classify_pending(const struct kafka_connection *connection, bool to_broker,
+                                          const struct kafka_cursor *pending)
 {
-    if (pending->length < KAFKA_LENGTH_SIZE + KAFKA_RESPONSE_FIXED_SIZE) {
+    struct kafka_cursor bytes = *pending;
+    int32_t length;
+
+    if (kafka_need(pending, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK || !kafka_peek_length(pending, &length)) {
         return IN_PROGRESS;
     }
-    if (is_surely_swapped(kafka_load32(pending->bytes))) {
+    if (is_surely_swapped((uint32_t)length)) {
         return MALFORMED;
     }
-    size_t declared_end = KAFKA_LENGTH_SIZE + (size_t)kafka_load32(pending->bytes);
-    const struct kafka_cursor bytes = {pending->bytes, KAFKA_LENGTH_SIZE, declared_end, pending->length};
-    if (declared_end <= pending->length) {
+    bytes.limit = KAFKA_LENGTH_SIZE + (size_t)(uint32_t)length;
+    if (bytes.limit <= pending->limit) {
         return IN_PROGRESS;
     }
-    return pending->to_broker ? classify_request(&bytes)
-                              : classify_response(&bytes, find_exchange(connection, pending));
+    return to_broker ? classify_request(&bytes)
+                     : classify_response(&bytes, kafka_connection_find_request(connection, &bytes));
 }
 
-static struct kafka_overlong *examine_pending(const struct kafka_connection *connection, bool to_broker)
+/* Examines the pending bytes and updates `check`, if the connection's budget allows that. */
+static void examine_pending(struct kafka_connection *connection, bool to_broker, const struct kafka_fragment *pending,
+                            struct kafka_pending_check *check)
 {
-    struct kafka_reassembled pending;
-
-    if (!kafka_stream_copy_pending(connection->streams[to_broker], connection->scope, &pending)) {
-        return NULL;
+    kafka_trials_begin(&connection->trials);
+    if (kafka_trials_allow(&connection->trials)) {
+        const struct kafka_reassembled copy = kafka_stream_copy_pending(connection->streams[to_broker], NULL);
+        const struct kafka_cursor bytes = {copy.bytes, KAFKA_LENGTH_SIZE, copy.length, copy.length};
+        kafka_bytes_examined += copy.length;
+        check->sequence = pending->sequence;
+        check->length = pending->length;
+        check->kind = classify_pending(connection, to_broker, &bytes);
+        if (check->kind != IN_PROGRESS) {
+            check->overlong = describe_overlong(connection, to_broker, check, &bytes);
+        }
+        wmem_free(NULL, (void *)copy.bytes);
+        wmem_free(NULL, (void *)copy.fragments);
     }
-    pending.to_broker = to_broker;
-    enum pending_kind kind = classify_pending(connection, &pending);
-    if (kind != IN_PROGRESS) {
-        return new_overlong(connection, &pending, kind == COMPLETE);
-    }
-    wmem_free(connection->scope, (void *)pending.bytes);
-    wmem_free(connection->scope, (void *)pending.fragments);
-    return NULL;
+    (void)kafka_connection_end_trials(connection, pending->at.frame);
 }
 
-static bool has_stopped_sending(const struct kafka_tcp_flow *client)
+static bool has_stopped_sending(const struct kafka_tcp_flow *sender)
 {
-    const nstime_t until = kafka_tcp_observed_until(client);
+    const nstime_t until = kafka_tcp_observed_until(sender->tcp->client);
 
-    return kafka_tcp_find_close(client->tcp).frame != 0 ||
-           kafka_time_between(&client->last_payload.time, &until) >= MAX_SEND_PAUSE;
+    return kafka_tcp_find_close(sender->tcp).frame != 0 ||
+           kafka_time_between(&sender->last_payload.time, &until) >= MAX_SEND_PAUSE;
+}
+
+/* Returns whether the result of `check` holds for the pending bytes. No further bytes repair a malformed message. */
+static bool is_current(const struct kafka_pending_check *check, const struct kafka_fragment *pending)
+{
+    return check->sequence == pending->sequence && (check->length == pending->length || check->kind == MALFORMED);
+}
+
+/* Returns whether to examine the pending bytes again. Doing that for each segment would take quadratic time. */
+static bool is_due(const struct kafka_pending_check *check, const struct kafka_fragment *pending,
+                   const struct kafka_tcp_flow *sender)
+{
+    bool is_other_message = check->sequence != pending->sequence;
+    bool has_doubled = pending->length / 2 >= check->length;
+
+    return is_other_message || has_doubled || pending->length <= MAX_ALWAYS_EXAMINED || has_stopped_sending(sender);
+}
+
+static struct kafka_pending_check *ensure_check(struct kafka_connection *connection, bool to_broker)
+{
+    struct kafka_pending_check **check = &kafka_violations_of(connection)->checks[to_broker];
+
+    if (*check == NULL) {
+        *check = wmem_new0(connection->scope, struct kafka_pending_check);
+    }
+    return *check;
 }
 
 const struct kafka_overlong *kafka_find_overlong(const struct kafka_connection *connection, bool to_broker)
@@ -192,13 +231,23 @@ const struct kafka_overlong *kafka_find_overlong(const struct kafka_connection *
     if (client->syn.frame == 0 || !kafka_tcp_is_complete(sender) || (to_broker && !has_stopped_sending(client))) {
         return NULL;
     }
-    /* The cache is not part of the connection's value, so it may be filled through a constant pointer. */
-    struct kafka_violations *violations = kafka_violations_of((struct kafka_connection *)connection);
-    if (violations->checked_frames[to_broker] != sender->last_payload.frame) {
-        violations->checked_frames[to_broker] = sender->last_payload.frame;
-        violations->overlong[to_broker] = examine_pending(connection, to_broker);
+    struct kafka_fragment pending;
+    if (!kafka_stream_find_pending(stream, &pending) || pending.length < KAFKA_LENGTH_SIZE) {
+        return NULL;
     }
-    return violations->overlong[to_broker];
+    /* The check is a cache and not part of the connection's value, so it may be updated through a constant pointer. */
+    struct kafka_connection *owner = (struct kafka_connection *)connection;
+    struct kafka_pending_check *check = ensure_check(owner, to_broker);
+    if (!is_current(check, &pending) && is_due(check, &pending, sender)) {
+        examine_pending(owner, to_broker, &pending, check);
+    }
+    if (!is_current(check, &pending) || check->kind == IN_PROGRESS) {
+        return NULL;
+    }
+    check->overlong.pdu.size = pending.length;
+    check->overlong.pdu.frame = pending.at.frame;
+    check->overlong.violation.at = pending.at;
+    return &check->overlong;
 }
 
 const struct kafka_violation *kafka_unresolved_violation(const struct kafka_connection *connection)

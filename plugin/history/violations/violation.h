@@ -44,23 +44,23 @@ struct kafka_violation {
  */
 struct kafka_overlong {
     struct kafka_violation violation;
-    struct kafka_pdu pdu;
-    struct kafka_reassembled message;
+    struct kafka_pdu pdu; /* has no `reassembled`; get its bytes with kafka_stream_copy_pending() */
 };
 
 /* The state of a connection. */
 struct kafka_violations {
     struct kafka_violation *unresolved;  /* or NULL */
     struct kafka_violation *non_message; /* for bytes that are no message, after which the connection is not intact */
-    /* A cache for each direction, indexed like kafka_connection.streams. */
-    uint32_t checked_frames[2];
-    struct kafka_overlong *overlong[2];
+    struct kafka_pending_check *checks[2]; /* defined in violation.c; indexed like kafka_connection.streams, or NULL */
 };
 
 /* Returns the state of a connection, which it allocates on first use. */
 struct kafka_violations *kafka_violations_of(struct kafka_connection *connection);
 
-/* Returns the overlong message in one direction according to the packets so far, or NULL. Any pass. */
+/*
+ * Returns the overlong message in one direction according to the packets so far, or NULL. Any pass. The connection owns
+ * the result, and updates it in place.
+ */
 const struct kafka_overlong *kafka_find_overlong(const struct kafka_connection *connection, bool to_broker);
 
 /* Returns the unresolved violation according to the packets so far, or NULL. Any pass. */

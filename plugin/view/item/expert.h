@@ -39,6 +39,7 @@ extern expert_field ei_kafka_assumed_reading;
 extern expert_field ei_kafka_other_protocol;
 extern expert_field ei_kafka_continuation;
 extern expert_field ei_kafka_items_omitted;
+extern expert_field ei_kafka_trial_limit;
 extern expert_field ei_kafka_records_omitted;
 
 /* Registers the expert infos above. Call once. */

@@ -115,9 +115,12 @@ void kafka_pdu_find_readings(struct kafka_pdu_view *view)
     if (!pdu->is_invalid) {
         return;
     }
-    struct kafka_readings *readings = wmem_new(view->show.pinfo->pool, struct kafka_readings);
-    *readings = kafka_find_readings(
-        &bytes, (struct kafka_message_type){view->api, view->version, view->show.is_request, pdu->has_wrong_id});
+    struct kafka_readings *readings = wmem_new0(view->show.pinfo->pool, struct kafka_readings);
+    /* This repeats a search that was within the connection's budget in the first pass. */
+    if (pdu->has_readings) {
+        const struct kafka_message_type type = {view->api, view->version, view->show.is_request, pdu->has_wrong_id};
+        *readings = kafka_find_readings(&bytes, type, NULL);
+    }
     view->readings = readings;
     view->show.decoded.mistake = readings->mistake.text;
     if (is_assumed(pdu, readings)) {

@@ -12,10 +12,6 @@
 /* A longer list of readings would not help, so none is named then. */
 #define MAX_LISTED 3
 
-/* The trials for one message may read this many values, plus WORK_PER_BYTE for each of its bytes. */
-#define MIN_WORK      65536
-#define WORK_PER_BYTE 8
-
 #define ALL_TAGS (KAFKA_DEVIATION_INNER_TAGS | KAFKA_DEVIATION_FINAL_TAGS)
 
 enum versions { FLEXIBLE, NOT_FLEXIBLE, ANY };
@@ -57,38 +53,22 @@ struct search {
     const struct kafka_message_type *type; /* NULL if there is no header */
     struct kafka_reading declared;
     bool has_declared_header; /* the header is valid as declared */
-    int64_t work;             /* values that the trials may still read */
+    struct kafka_trial_budget *budget; /* NULL if there is no limit */
     enum fit best;            /* of the readings in `result` */
     unsigned listed;          /* in result.mistake */
     struct kafka_readings result;
 };
 
-static void count_leaf(void *context, const struct kafka_leaf *leaf G_GNUC_UNUSED)
-{
-    struct search *search = context;
-
-    search->work--;
-}
-
-static void count_end(void *context, size_t end G_GNUC_UNUSED)
-{
-    struct search *search = context;
-
-    search->work--;
-}
-
 static enum fit try_reading(struct search *search, const struct kafka_reading *reading)
 {
-    struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor body = search->bytes;
+    bool is_complete = body.captured >= body.limit;
 
+    if (!is_complete || (search->budget != NULL && !kafka_trials_allow(search->budget))) {
+        return FIT_NONE;
+    }
     body.offset = reading->header.end;
-    struct kafka_cursor cursor = body;
-    visitor.leaf = count_leaf;
-    visitor.struct_end = count_end;
-    visitor.tag_end = count_end;
-    if (search->work < 0 ||
-        kafka_walk(&cursor, &reading->layout, reading->version, &visitor, search) != KAFKA_WALK_COMPLETE) {
+    if (kafka_check_fit(&body, &reading->layout, reading->version) != KAFKA_WALK_COMPLETE) {
         return FIT_NONE;
     }
     bool is_request = search->type != NULL && search->type->is_request;
@@ -354,17 +334,14 @@ static void try_fields(struct search *search, const struct kafka_struct *structu
 static struct search begin_search(const struct kafka_cursor *bytes, const struct kafka_message *message,
                                   int16_t version)
 {
-    bool is_complete = bytes->captured >= bytes->limit;
-
     return (struct search){
         .bytes = *bytes,
         .declared = {.header.end = bytes->offset, .layout = *message, .version = version},
         .has_declared_header = true,
-        .work = is_complete ? MIN_WORK + WORK_PER_BYTE * (int64_t)kafka_declared_remaining(bytes) : -1,
     };
 }
 
-struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type)
+struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type, struct kafka_trial_budget *budget)
 {
     const struct kafka_message *message = type.is_request ? type.api->request : type.api->response;
     struct search search = begin_search(bytes, message, type.version);
@@ -373,6 +350,7 @@ struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, stru
         return search.result;
     }
     search.type = &type;
+    search.budget = budget;
     search.has_declared_header =
         read_header(&search, header_version_of(&type, type.version), ID_INT16, &search.declared.header);
     if (search.has_declared_header && try_reading(&search, &search.declared) != FIT_NONE) {
@@ -390,11 +368,12 @@ struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, stru
     if (search.has_declared_header && search.best == FIT_NONE) {
         try_fields(&search, message->body);
     }
-    /* Once the work is used up, a reading that fits may have been missed. */
-    return search.listed <= MAX_LISTED && search.work >= 0 ? search.result : (struct kafka_readings){0};
+    /* If a trial was refused, a reading that fits may have been missed. */
+    bool is_exhaustive = budget == NULL || !budget->has_refused;
+    return search.listed <= MAX_LISTED && is_exhaustive ? search.result : (struct kafka_readings){0};
 }
 
-struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *bytes)
+struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *bytes, struct kafka_trial_budget *budget)
 {
     struct kafka_cursor cursor = *bytes;
     struct kafka_request_header header;
@@ -402,7 +381,7 @@ struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *byt
     if (kafka_read_request_header(&cursor, &header) != KAFKA_OK || header.api == NULL) {
         return (struct kafka_readings){0};
     }
-    return kafka_find_readings(bytes, (struct kafka_message_type){header.api, header.api_version, .is_request = true});
+    return kafka_find_readings(bytes, (struct kafka_message_type){header.api, header.api_version, .is_request = true}, budget);
 }
 
 struct kafka_readings kafka_find_versions(const struct kafka_body *body)

@@ -4,6 +4,7 @@
 #define KAFKA_WIRE_MISTAKES_BODY_H
 
 #include "wire/body.h"
+#include "wire/fit.h"
 #include "wire/mistakes/mistake.h"
 
 /* The header of a request or response, as one reading takes it. */
@@ -51,12 +52,13 @@ struct kafka_message_type {
 
 /*
  * Finds the readings of a message. `bytes` is positioned after the length prefix. There are none if it is valid as
- * declared, has an unknown version, or was not captured completely.
+ * declared, has an unknown version, or was not captured completely, or if `budget` runs out. The budget must have
+ * begun, or be NULL for no limit.
  */
-struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type);
+struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type, struct kafka_trial_budget *budget);
 
 /* Like kafka_find_readings(), for a request, whose header has its type. */
-struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *bytes);
+struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *bytes, struct kafka_trial_budget *budget);
 
 /* Finds the other versions in which a body without a header is valid, such as one that is nested in a message. */
 struct kafka_readings kafka_find_versions(const struct kafka_body *body);
