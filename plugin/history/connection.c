@@ -26,11 +26,19 @@ struct kafka_connection *kafka_connection_new(wmem_allocator_t *scope)
     return connection;
 }
 
+void kafka_connection_mark_untried(struct kafka_connection *connection, uint32_t frame)
+{
+    if (connection->untried_total != NULL && !kafka_connection_is_untried(connection, frame)) {
+        (*connection->untried_total)++;
+    }
+    kafka_ranges_add(&connection->untried_frames, connection->scope, (struct kafka_tcp_span){frame, (int64_t)frame + 1});
+}
+
 bool kafka_connection_end_trials(struct kafka_connection *connection, uint32_t frame)
 {
     kafka_trials_settle(&connection->trials);
     if (connection->trials.has_refused) {
-        kafka_ranges_add(&connection->untried_frames, connection->scope, (struct kafka_tcp_span){frame, frame + INT64_C(1)});
+        kafka_connection_mark_untried(connection, frame);
     }
     return !connection->trials.has_refused;
 }

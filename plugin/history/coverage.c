@@ -500,6 +500,7 @@ void kafka_coverage_count(const struct kafka_coverage *tracked, const struct kaf
 
     total->messages += tracked->messages;
     total->reopened += tracked->reopened;
+    total->untried_frames += tracked->untried_frames;
     total->truncated += tracked->truncated;
     total->has_exported_pdus |= tracked->has_exported_pdus;
     total->is_unsorted |= tracked->is_unsorted;

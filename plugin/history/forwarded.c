@@ -8,6 +8,7 @@
 #include "wire/header.h"
 #include "wire/nested.h"
 #include "wire/partitions.h"
+#include "wire/secret.h"
 
 struct sender_walk {
     wmem_allocator_t *scope;
@@ -68,13 +69,25 @@ static bool keep_valid(struct kafka_body *inner, bool is_request)
     return true;
 }
 
-bool kafka_forwarded_find_request(const struct kafka_body *body, struct kafka_body *inner)
+struct kafka_cursor kafka_forwarded_bytes(const struct kafka_body *body)
 {
     struct kafka_key_fields key_fields;
 
     kafka_key_fields_read(body, &key_fields);
-    const struct kafka_cursor cursor = kafka_enter_span(&body->cursor, &key_fields.envelope_request);
-    return kafka_find_request_body(&cursor, inner) && keep_valid(inner, true);
+    return kafka_enter_span(&body->cursor, &key_fields.envelope_request);
+}
+
+bool kafka_forwarded_find_request(const struct kafka_body *body, struct kafka_body *inner)
+{
+    const struct kafka_cursor request = kafka_forwarded_bytes(body);
+
+    if (!kafka_find_request_body(&request, inner)) {
+        return false;
+    }
+    if (kafka_has_unknown_secrets(&request)) {
+        inner->cursor.captured = inner->cursor.offset;
+    }
+    return keep_valid(inner, true);
 }
 
 bool kafka_forwarded_find_response(const struct kafka_forwarded *forwarded, const struct kafka_body *body,

@@ -30,4 +30,7 @@ bool kafka_forwarded_find_request(const struct kafka_body *body, struct kafka_bo
 bool kafka_forwarded_find_response(const struct kafka_forwarded *forwarded, const struct kafka_body *body,
                                    struct kafka_body *inner);
 
+/* Returns the bytes of the request in an Envelope request's `body`. They have no length prefix, and may be empty. */
+struct kafka_cursor kafka_forwarded_bytes(const struct kafka_body *body);
+
 #endif

@@ -32,7 +32,7 @@ struct kafka_exchange {
     bool follows_response;     /* it acknowledges a response that was captured later */
     bool is_answered_early;    /* the response was captured first, and has no exchange */
     bool is_late;              /* the response was completed after that to a later request */
-    bool is_invalid;           /* the request does not match its schema, so its secrets may have been misread */
+    bool has_unknown_secrets;  /* kafka_has_unknown_secrets() holds for the request, or the one that it forwards */
     uint32_t request_sequence; /* kafka_pdu.sequence of the request */
     uint32_t request_size;     /* in bytes, including the length prefix */
     uint32_t request_frame;

@@ -69,10 +69,9 @@ static void walk(struct search *search, const struct kafka_body *body)
 
     visitor.leaf = on_leaf;
     enum kafka_walk_result result = kafka_walk(&cursor, body->message, body->version, &visitor, search);
-    /* Secrets may follow the point at which the capture or the parse ends. Brokers do not echo produced records. */
-    search->found.has_more |= body->message != kafka_apis[KAFKA_API_PRODUCE].request &&
-                              kafka_has_secrets(body->message->body) &&
-                              (result == KAFKA_WALK_TRUNCATED || kafka_body_valid_end(body, true) != SIZE_MAX);
+    /* Secrets may follow the point at which the capture ends. */
+    search->found.has_more |= result == KAFKA_WALK_TRUNCATED && kafka_has_secrets(body->message->body) &&
+                              body->message != kafka_apis[KAFKA_API_PRODUCE].request;
 }
 
 struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body)
@@ -87,13 +86,4 @@ struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct 
         return NULL;
     }
     return wmem_memdup(scope, &search.found, sizeof search.found);
-}
-
-bool kafka_may_have_unknown_secrets(const struct kafka_exchange *exchange)
-{
-    if (exchange == NULL || !exchange->is_invalid || exchange->api_key == KAFKA_API_PRODUCE) {
-        return false;
-    }
-    const struct kafka_api *api = kafka_api_find(exchange->api_key);
-    return api != NULL && kafka_has_secrets(api->request->body);
 }

@@ -5,7 +5,6 @@
 
 #include <wsutil/wmem/wmem.h>
 
-#include "history/in_flight.h"
 #include "wire/body.h"
 
 struct kafka_secret {
@@ -19,8 +18,7 @@ struct kafka_secret {
 struct kafka_secrets {
     struct kafka_secret all[KAFKA_MAX_SECRETS];
     size_t count;
-    bool has_more; /* the request has more than KAFKA_MAX_SECRETS secrets, or is truncated or malformed and may have
-                      others */
+    bool has_more; /* the request has more than KAFKA_MAX_SECRETS secrets, or is truncated and may have others */
 };
 
 /* Copies a request's secrets, including those inside an Envelope, into `scope`. Returns NULL if it can have none. */
@@ -28,11 +26,5 @@ struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct 
 
 /* Longer requests are not copied to kafka_exchange_state.invalid_request. */
 #define KAFKA_MAX_INVALID_REQUEST 4096
-
-/*
- * Returns whether a request (may be NULL) is invalid, and of an API with passwords, tokens or configs. Any of its bytes
- * may then be a secret.
- */
-bool kafka_may_have_unknown_secrets(const struct kafka_exchange *exchange);
 
 #endif

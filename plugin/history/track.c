@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/track.h"
 
+#include "wire/secret.h"
 #include "history/authentications.h"
 #include "history/cluster/auto_create.h"
 #include "history/cluster/evidence.h"
@@ -571,7 +572,7 @@ static void track_times(struct kafka_history *history, const struct kafka_receiv
     kafka_times_track_response(history->scope, exchange, &connection->last_response, &response);
 }
 
-/* Makes a malformed or oversized body appear truncated. Secrets are the exception: a broker may echo them anyway. */
+/* Makes a body appear truncated if it is malformed or oversized, or if any of its values may be a misread secret. */
 static void check_body(struct kafka_decoded *message, struct kafka_pdu *pdu)
 {
     struct kafka_body *body = &message->info.body;
@@ -580,13 +581,16 @@ static void check_body(struct kafka_decoded *message, struct kafka_pdu *pdu)
     if (contents->result == KAFKA_WALK_MALFORMED || contents->has_misplaced_tag) {
         pdu->is_invalid = true;
     }
-    if (!contents->has_failed && contents->overflow == 0) {
+    bool may_be_misread = message->info.is_request && contents->result == KAFKA_WALK_MALFORMED && message->exchange->has_unknown_secrets;
+    bool is_unreadable = contents->has_failed || may_be_misread;
+    if (!is_unreadable && contents->overflow == 0) {
         return;
     }
+    /* A broker may echo the secrets anyway. */
     if (message->info.is_request && message->info.api_key != KAFKA_API_SASL_AUTHENTICATE) {
         track_secrets(message);
     }
-    size_t end = contents->has_failed ? kafka_failed_body_end(body) : contents->overflow;
+    size_t end = is_unreadable ? kafka_failed_body_end(body) : contents->overflow;
     pdu->valid_size = (uint32_t)(end - message->info.start);
     message->is_malformed = contents->has_failed;
     body->cursor.captured = MIN(body->cursor.captured, end);
@@ -623,16 +627,29 @@ static void track_usage(const struct kafka_decoded *response)
     }
 }
 
-/* Keeps the bytes of a request whose secrets cannot be located, so that their echo can still be masked. */
-static void track_invalid_request(const struct kafka_decoded *request, const struct kafka_cursor *bytes)
+/* Returns whether kafka_has_unknown_secrets() holds for a request, or for the one that it forwards. */
+static bool has_unknown_secrets(const struct kafka_decoded *request, const struct kafka_cursor *bytes)
 {
-    size_t size = kafka_declared_remaining(bytes);
+    const struct kafka_body *body = &request->info.body;
 
-    request->exchange->is_invalid = request->pdu->is_invalid;
-    if (!kafka_may_have_unknown_secrets(request->exchange)) {
-        return;
+    if (body->message == NULL || kafka_contents(request)->result == KAFKA_WALK_MALFORMED) {
+        return kafka_has_unknown_secrets(bytes);
     }
-    if (size <= KAFKA_MAX_INVALID_REQUEST && bytes->captured >= bytes->limit) {
+    if (request->info.api_key != KAFKA_API_ENVELOPE) {
+        return false;
+    }
+    const struct kafka_cursor forwarded = kafka_forwarded_bytes(body);
+    return kafka_has_unknown_secrets(&forwarded);
+}
+
+/* Keeps the bytes of a request whose secrets cannot be located, so that their echo can still be masked. */
+static void track_unknown_secrets(const struct kafka_decoded *request, const struct kafka_cursor *bytes)
+{
+    size_t size = kafka_captured_remaining(bytes);
+    bool is_complete = bytes->captured >= bytes->limit;
+
+    request->exchange->has_unknown_secrets = has_unknown_secrets(request, bytes);
+    if (request->exchange->has_unknown_secrets && is_complete && size <= KAFKA_MAX_INVALID_REQUEST) {
         const uint8_t *copy = wmem_memdup(request->history->scope, bytes->data + bytes->offset, size);
         ensure_state(request)->invalid_request = (struct kafka_name){copy, size};
     }
@@ -660,6 +677,9 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
     const struct kafka_message_info *info = &message->info;
     const struct kafka_message_info unchecked = *info;
 
+    if (info->is_request) {
+        track_unknown_secrets(message, bytes);
+    }
     check_body(message, pdu);
     const struct kafka_cursor valid = kafka_pdu_valid_bytes(pdu, bytes);
     if (kafka_is_sasl_api(info->api_key)) {
@@ -669,7 +689,6 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
             kafka_authentications_track(&connection->authentications, history->scope, has_token ? &unchecked : info);
     }
     if (info->is_request) {
-        track_invalid_request(message, bytes);
         track_sender(message, &valid);
     }
     kafka_connection_track_unreadable(connection);

@@ -7,6 +7,7 @@
 
 #include "stream/dissector.h"
 
+#include "history/coverage.h"
 #include "history/track.h"
 #include "history/violations/violation.h"
 #include "host/live.h"
@@ -33,10 +34,7 @@
 /* Reports if the connection's budget has refused a trial for this frame. */
 static void show_trial_limit(const struct kafka_call *call)
 {
-    const struct kafka_ranges *frames = &call->connection->untried_frames;
-    uint32_t frame = call->pinfo->num;
-
-    if (frames->count > 0 && kafka_ranges_next_gap(frames, frame) != frame) {
+    if (kafka_connection_is_untried(call->connection, call->pinfo->num)) {
         proto_tree *tree = kafka_tree_for_note(kafka_tree_unless_full(call));
         proto_tree_add_expert(tree, call->pinfo, &ei_kafka_trial_limit, call->tvb, 0, 0);
     }
@@ -86,6 +84,7 @@ static struct kafka_call new_call(tvbuff_t *tvb, packet_info *pinfo, proto_tree 
 
     if (!pinfo->fd->visited) {
         kafka_trials_earn(&connection->trials, captured);
+        connection->untried_total = &kafka_capture->coverage->untried_frames;
     }
     return (struct kafka_call){
         .tvb = tvb,

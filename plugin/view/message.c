@@ -444,6 +444,31 @@ static void show_number(struct tree_builder *builder, const struct kafka_leaf *l
     }
 }
 
+/* In a body that may be misread, a number up to this size is shown. It reveals at most two bytes of a secret. */
+#define MAX_HARMLESS_NUMBER UINT16_MAX
+
+/* Returns whether a value has too few significant bytes to be a secret. */
+static bool is_harmless(const struct kafka_leaf *leaf)
+{
+    if (leaf->field->type == KAFKA_TYPE_FLOAT64) {
+        return leaf->real == 0;
+    }
+    return leaf->value.length == 0 && leaf->integer >= -MAX_HARMLESS_NUMBER && leaf->integer <= MAX_HARMLESS_NUMBER;
+}
+
+/* Adds a secret value. `length` and `value` are the leaf's length and value, clamped to the captured bytes. */
+static void show_secret(struct tree_builder *builder, const struct kafka_leaf *leaf, size_t length, struct kafka_span value)
+{
+    struct kafka_show *show = builder->show;
+    bool has_masked_form = leaf->field->type == KAFKA_TYPE_STRING || leaf->field->type == KAFKA_TYPE_BYTES;
+
+    if (has_masked_form && is_display_wanted(builder, leaf->field->display)) {
+        kafka_add_secret(show, top(builder)->tree, hf_kafka_displays[leaf->field->display], leaf->offset, value);
+    } else if (!has_masked_form && is_wanted(builder, hf_kafka_undecoded)) {
+        kafka_add_raw(show->pinfo, top(builder)->tree, hf_kafka_undecoded, show->tvb, leaf->offset, length);
+    }
+}
+
 /* Adds the item for a value and any derived items. */
 static void show_leaf(struct tree_builder *builder, const struct kafka_leaf *leaf, bool is_secret)
 {
@@ -458,10 +483,7 @@ static void show_leaf(struct tree_builder *builder, const struct kafka_leaf *lea
         kafka_add_bytes_length(top(builder)->tree, builder->show->tvb, leaf->field->label, leaf->offset, &leaf->value);
     }
     if (is_secret) {
-        if (is_display_wanted(builder, leaf->field->display)) {
-            kafka_add_secret(builder->show, top(builder)->tree, hf_kafka_displays[leaf->field->display], leaf->offset,
-                             value);
-        }
+        show_secret(builder, leaf, length, value);
         return;
     }
     /* Secrets returned above: the mask of a string must not reveal its length. */
@@ -495,6 +517,7 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
     bool is_secret = kafka_may_be_secret(leaf->field) &&
                      kafka_is_secret(&builder->field_state.config, builder->show->data, leaf, builder->captured);
 
+    is_secret |= builder->show->masks_values && !is_harmless(leaf);
     if (builder->summary != NULL && append != NULL && !is_secret && is_reliable(builder->show, leaf)) {
         append(builder->summary, leaf, builder->captured, builder->struct_depth);
     }
@@ -737,7 +760,8 @@ static enum kafka_walk_result show_fields(struct kafka_show *show, struct kafka_
         .nodes = nodes,
     };
     builder.owns_summary = show->summary != NULL && show->summary->line.used == 0;
-    builder.wants_headings = builder.visible || (show->tree != NULL && kafka_wants_headings());
+    /* A heading repeats a value. */
+    builder.wants_headings = !show->masks_values && (builder.visible || (show->tree != NULL && kafka_wants_headings()));
 
     kafka_node_init(&nodes[0], show->tree, NULL, "");
     if (show->has_failed) {

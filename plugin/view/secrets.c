@@ -55,11 +55,12 @@ static size_t skip_token(const uint8_t *bytes, size_t offset, size_t length)
 /* State of a search for echoed secrets in one broker message. */
 struct search {
     packet_info *pinfo;
+    const uint8_t *original;
     const uint8_t *bytes;
     uint8_t *copy; /* masked copy, created on the first match; `bytes` then points to it */
     size_t length;
     bool is_truncated;        /* the message continues beyond `length` */
-    bool has_unknown_secrets; /* see kafka_may_have_unknown_secrets() */
+    bool has_unknown_secrets; /* see struct kafka_exchange */
     struct kafka_name invalid_request;
     size_t start; /* start of the range being scanned: one value or the entire message */
     size_t end;
@@ -90,27 +91,40 @@ static void mask_long_words(struct search *search)
     }
 }
 
-/* Returns whether an invalid request contains the word at `start`. True if the request is not available. */
-static bool may_be_in_request(const struct search *search, size_t start, size_t end)
+/* Returns whether the request contains the bytes at `start`. True if the request is not available. */
+static bool may_be_in_request(const struct search *search, const uint8_t *start, size_t length)
 {
     const struct kafka_name *request = &search->invalid_request;
 
-    /* A period may end the broker's sentence. */
-    if (search->bytes[end - 1] == '.') {
-        end--;
-    }
-    return request->length == 0 ||
-           ws_memmem(request->bytes, request->length, search->bytes + start, end - start) != NULL;
+    return request->length == 0 || ws_memmem(request->bytes, request->length, start, length) != NULL;
 }
 
 static void mask_words_of_request(struct search *search)
 {
     for (size_t start = search->start; start < search->end;) {
-        size_t end = skip_token(search->bytes, start, search->end);
-        if (end >= start + MIN_SECRET_LENGTH && may_be_in_request(search, start, end)) {
+        size_t end = skip_token(search->original, start, search->end);
+        /* A period may end the broker's sentence. */
+        size_t length = end > start && search->original[end - 1] == '.' ? end - start - 1 : end - start;
+        if (length >= MIN_SECRET_LENGTH && may_be_in_request(search, search->original + start, length)) {
             mask(search, start, end);
         }
         start = end + 1;
+    }
+}
+
+/* A password with punctuation or spaces is not one word, so text of this length is compared wherever it starts. */
+#define MIN_FRAGMENT_LENGTH 5
+
+static void mask_fragments_of_request(struct search *search)
+{
+    size_t text_length = 0; /* printable bytes that end at `end` */
+
+    for (size_t end = search->start + 1; end <= search->end; end++) {
+        text_length = search->original[end - 1] >= ' ' ? text_length + 1 : 0;
+        if (text_length >= MIN_FRAGMENT_LENGTH &&
+            may_be_in_request(search, search->original + end - MIN_FRAGMENT_LENGTH, MIN_FRAGMENT_LENGTH)) {
+            mask(search, end - MIN_FRAGMENT_LENGTH, end);
+        }
     }
 }
 
@@ -298,14 +312,18 @@ static void scan_range(struct search *search, size_t start, size_t end)
     mask_substrings(search);
     if (search->has_unknown_secrets) {
         mask_words_of_request(search);
+        mask_fragments_of_request(search);
     }
 }
 
 static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
-    /* These names come from the request, where they are shown too. */
-    if (leaf->field->meaning != KAFKA_MEANING_TOPIC_NAME && leaf->field->meaning != KAFKA_MEANING_RESOURCE_NAME) {
-        scan_range(context, leaf->value.offset, leaf->value.offset + leaf->value.length);
+    struct search *search = context;
+    bool is_name = leaf->field->meaning == KAFKA_MEANING_TOPIC_NAME || leaf->field->meaning == KAFKA_MEANING_RESOURCE_NAME;
+
+    /* Names come from the request. If that is valid, they are shown there too. */
+    if (!is_name || search->has_unknown_secrets) {
+        scan_range(search, leaf->value.offset, leaf->value.offset + leaf->value.length);
     }
 }
 
@@ -333,7 +351,7 @@ static bool find_valid_body(const struct search *search, const struct kafka_pdu 
         version = kafka_guess_min_version(&assumption->guesses[0]);
     }
     return !search->is_truncated && search->length > KAFKA_LENGTH_SIZE && api != NULL &&
-           kafka_find_response_body(&bytes, api, version, body) &&
+           kafka_find_response_body(&bytes, api, kafka_clamp_version(api->response, version), body) &&
            kafka_check_fit(&body->cursor, body->message, body->version) == KAFKA_WALK_COMPLETE;
 }
 
@@ -370,7 +388,7 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
     }
     const struct kafka_exchange_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
     const struct kafka_secrets *secrets = state != NULL ? state->secrets : NULL;
-    bool has_unknown_secrets = kafka_may_have_unknown_secrets(pdu->exchange);
+    bool has_unknown_secrets = pdu->exchange != NULL && pdu->exchange->has_unknown_secrets;
     if (secrets == NULL && !has_unknown_secrets && !is_token_response(pdu, assumption)) {
         return tvb;
     }
@@ -382,6 +400,7 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
                             .has_unknown_secrets = has_unknown_secrets,
                             .secrets = secrets,
                             .authentication = kafka_get_authentication(kafka_connection_get(pinfo), pdu)};
+    search.original = search.bytes;
     if (state != NULL) {
         search.invalid_request = state->invalid_request;
     }

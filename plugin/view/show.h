@@ -52,6 +52,7 @@ struct kafka_show {
     unsigned identity_in_message;             /* bit n: the message itself contains kafka_identity_kind n */
     bool is_inner;                            /* the message is nested in another message */
     bool has_failed;           /* the parse of the body fails (kafka_body_valid_end()), so values are only displayed */
+    bool masks_values;         /* any value may be a secret, because the body may be misread */
     bool is_snapshot;          /* the records come from a snapshot file */
     bool has_expanded_records; /* the subtrees above the first records are expanded */
     bool checksum_verified;    /* the checksum of the batch at offset 0 is known to be valid */

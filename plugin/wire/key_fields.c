@@ -129,8 +129,9 @@ static bool is_clearly_not_throttled(const struct kafka_message *message, int16_
         const struct kafka_field *field = &layout->fields[i];
         if (field->meaning == KAFKA_MEANING_THROTTLE_TIME && has_field(field, version)) {
             size_t offset = is_first ? bytes->offset + KAFKA_RESPONSE_FIXED_SIZE : bytes->limit - size;
-            return offset >= bytes->offset && offset + size <= bytes->captured && offset + size <= bytes->limit &&
-                   memcmp(bytes->data + offset, zeros, size) == 0;
+            const struct kafka_cursor value = {bytes->data, offset, bytes->limit, bytes->captured};
+            bool is_inside = offset >= bytes->offset && offset <= bytes->limit;
+            return is_inside && kafka_need(&value, size) == KAFKA_OK && memcmp(bytes->data + offset, zeros, size) == 0;
         }
         if (has_field(field, version)) {
             is_first = false;

@@ -5,6 +5,8 @@
 
 #include <glib.h>
 
+#include "wire/body.h"
+#include "wire/header.h"
 #include "wire/schema/password_configs.h"
 
 /* In a response, the read-only flag and the config source lie between a config's value and its sensitive flag. */
@@ -50,23 +52,55 @@ bool kafka_is_secret(struct kafka_config *config, const uint8_t *data, const str
            !kafka_is_harmless_config_value(data, &leaf->value, captured);
 }
 
-/* Returns whether a field holds data in another format, which may contain secrets of its own. */
-static bool may_embed_secret(const struct kafka_field *field)
+/* Returns whether a field can hold a secret, or a SASL token or forwarded message that contains one. */
+static bool may_hold_credentials(const struct kafka_field *field)
 {
-    return field->meaning == KAFKA_MEANING_SASL_BYTES || field->meaning == KAFKA_MEANING_ENVELOPE_REQUEST ||
-           field->meaning == KAFKA_MEANING_ENVELOPE_RESPONSE || field->type == KAFKA_TYPE_RECORDS;
+    return kafka_may_be_secret(field) || field->meaning == KAFKA_MEANING_SASL_BYTES ||
+           field->meaning == KAFKA_MEANING_ENVELOPE_REQUEST || field->meaning == KAFKA_MEANING_ENVELOPE_RESPONSE;
 }
 
-bool kafka_has_secrets(const struct kafka_struct *structure)
+static bool holds_records(const struct kafka_field *field)
+{
+    return field->type == KAFKA_TYPE_RECORDS;
+}
+
+/* Returns whether a field at any depth matches. */
+static bool has_field(const struct kafka_struct *structure, bool (*matches)(const struct kafka_field *))
 {
     for (size_t i = 0; i < structure->count; i++) {
         const struct kafka_field *field = &structure->fields[i];
-        if (kafka_may_be_secret(field) || may_embed_secret(field)) {
-            return true;
-        }
-        if (field->members != NULL && kafka_has_secrets(field->members)) {
+        if (matches(field) || (field->members != NULL && has_field(field->members, matches))) {
             return true;
         }
     }
     return false;
+}
+
+bool kafka_has_secrets(const struct kafka_struct *structure)
+{
+    return has_field(structure, may_hold_credentials) || has_field(structure, holds_records);
+}
+
+bool kafka_has_secret_fields(const struct kafka_struct *structure)
+{
+    return has_field(structure, kafka_may_be_secret);
+}
+
+bool kafka_api_has_secrets(int16_t api_key)
+{
+    const struct kafka_api *api = kafka_api_find(api_key);
+
+    return api != NULL && has_field(api->request->body, may_hold_credentials);
+}
+
+bool kafka_has_unknown_secrets(const struct kafka_cursor *request)
+{
+    struct kafka_body body;
+    int16_t api_key;
+
+    if (!kafka_peek_api_key(request, &api_key) || !kafka_api_has_secrets(api_key)) {
+        return false;
+    }
+    return !kafka_find_request_body(request, &body) ||
+           kafka_check_fit(&body.cursor, body.message, body.version) == KAFKA_WALK_MALFORMED;
 }

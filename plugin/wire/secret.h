@@ -35,4 +35,16 @@ static inline bool kafka_may_be_secret(const struct kafka_field *field)
  */
 bool kafka_has_secrets(const struct kafka_struct *structure);
 
+/* Returns whether a struct has a field at any depth that satisfies kafka_may_be_secret(). */
+bool kafka_has_secret_fields(const struct kafka_struct *structure);
+
+/* Returns whether the requests of an API can carry passwords, tokens or configs. Records do not count. */
+bool kafka_api_has_secrets(int16_t api_key);
+
+/*
+ * Returns whether any byte of a request may be a secret: its API has secrets, and it is invalid or has an unknown
+ * version, so the schema does not show where they are. `request` is positioned after the length prefix.
+ */
+bool kafka_has_unknown_secrets(const struct kafka_cursor *request);
+
 #endif

@@ -481,6 +481,10 @@ void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent e
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
         warn_about_omission(warnings, scope, &coverage, kind);
     }
+    KAFKA_WARN(warnings, "trial-limit",
+               "{count} frame{|s} {was|were} not fully analyzed because the connection has too much invalid data",
+               "inspect with {option}", .option = "-Y kafka.trial_limit", .count = coverage.untried_frames,
+               .unit = "frames");
     KAFKA_WARN(warnings, "rechecked-messages",
                "{count} message{|s} that the previous chunk lacked {was|were} checked again",
                .count = coverage.reopened, .unit = "messages");

@@ -213,7 +213,9 @@ static bool is_misread(const struct kafka_decoded *request, const struct kafka_b
         is_all_zeros(data + body->cursor.offset, sizeof(int32_t))) {
         return false;
     }
-    bool is_padding = is_all_zeros(data + defect->problem.offset, defect->problem.length);
+    const struct kafka_span trailing = {.offset = defect->problem.offset, .length = defect->problem.length};
+    const struct kafka_cursor rest = kafka_enter_span(&body->cursor, &trailing);
+    bool is_padding = is_all_zeros(data + rest.offset, kafka_captured_remaining(&rest));
     return !is_padding || defect->problem_count > 1;
 }
 

@@ -118,7 +118,7 @@ void kafka_expert_register(int proto)
         {&ei_kafka_continuation,
          {"kafka.continuation.expert", PI_REASSEMBLE, PI_NOTE, "Continuation of an earlier message", EXPFILL}},
         {&ei_kafka_items_omitted, {"kafka.items_omitted", PI_UNDECODED, PI_NOTE, "Fields omitted", EXPFILL}},
-        {&ei_kafka_trial_limit, {"kafka.trial_limit", PI_UNDECODED, PI_WARN, "Too much unrecognized data: the plugin stopped trying to decode it", EXPFILL}},
+        {&ei_kafka_trial_limit, {"kafka.trial_limit", PI_UNDECODED, PI_WARN, "Not fully analyzed: the connection has too much invalid data", EXPFILL}},
         {&ei_kafka_records_omitted, {"kafka.records_omitted", PI_UNDECODED, PI_NOTE, "Records omitted", EXPFILL}},
         {&ei_kafka_experts_omitted,
          {"kafka.experts_omitted", PI_UNDECODED, PI_NOTE, "Further expert infos for this packet omitted", EXPFILL}},

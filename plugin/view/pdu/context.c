@@ -7,9 +7,11 @@
 
 #include "wire/fit.h"
 #include "wire/mistakes/problem.h"
+#include "wire/secret.h"
 #include "history/exchange_state.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
+#include "host/preferences.h"
 #include "host/value_items.h"
 #include "view/analysis/brokers.h"
 #include "view/analysis/copies.h"
@@ -153,6 +155,24 @@ static void show_corrected_mistake(struct kafka_pdu_view *view)
                             show->decoded.mistake + strlen(KAFKA_WOULD_PARSE));
 }
 
+/* Returns whether the body may have a secret in the place of any value. Call after setting show.has_failed. */
+static bool may_misread_secrets(const struct kafka_pdu_view *view)
+{
+    if (view->show.is_request) {
+        const struct kafka_cursor bytes = kafka_pdu_view_bytes(view);
+        return kafka_has_unknown_secrets(&bytes);
+    }
+    return view->show.has_failed && kafka_has_secret_fields(view->show.decoded.message->body);
+}
+
+/* Ends the header, and shows the body that show.decoded describes. */
+static void show_values(struct kafka_pdu_view *view)
+{
+    view->show.masks_values = !kafka_options().show_passwords && may_misread_secrets(view);
+    kafka_pdu_end_header(view);
+    kafka_show_body(&view->show, &view->cursor);
+}
+
 static void show_assumed_body(struct kafka_pdu_view *view, const struct kafka_message *schema)
 {
     struct kafka_show *show = &view->show;
@@ -165,8 +185,7 @@ static void show_assumed_body(struct kafka_pdu_view *view, const struct kafka_me
     show->decoded.start = view->cursor.offset;
     /* After a wrong header, the body is exactly what its version calls for. */
     show->has_failed = reading->kind != KAFKA_READING_HEADER;
-    kafka_pdu_end_header(view);
-    kafka_show_body(show, &view->cursor);
+    show_values(view);
     if (!show->has_failed && show->summary != NULL) {
         kafka_summary_add(show->summary, show->decoded.mistake);
     }
@@ -201,8 +220,7 @@ void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message
     } else {
         view->show.has_failed = view->show.pdu->valid_size != 0;
     }
-    kafka_pdu_end_header(view);
-    kafka_show_body(&view->show, &view->cursor);
+    show_values(view);
 }
 
 static void show_tracked(struct kafka_pdu_view *view, const struct kafka_exchange_state *state)
