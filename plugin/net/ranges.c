@@ -37,6 +37,17 @@ void kafka_ranges_add(struct kafka_ranges *ranges, wmem_allocator_t *scope, stru
     ranges->spans[first] = span;
 }
 
+void kafka_ranges_truncate(struct kafka_ranges *ranges, int64_t end)
+{
+    uint32_t last = find(ranges, end);
+
+    if (last < ranges->count && ranges->spans[last].start < end) {
+        ranges->spans[last].end = end;
+        last++;
+    }
+    ranges->count = last;
+}
+
 int64_t kafka_ranges_overlap(const struct kafka_ranges *ranges, struct kafka_tcp_span span)
 {
     int64_t bytes = 0;

@@ -25,6 +25,9 @@ struct kafka_ranges {
 /* Adds a span. To bound the time, it is ignored if it starts more than KAFKA_RANGES_REACH spans before the end. */
 void kafka_ranges_add(struct kafka_ranges *ranges, wmem_allocator_t *scope, struct kafka_tcp_span span);
 
+/* Removes everything from offset `end` on. */
+void kafka_ranges_truncate(struct kafka_ranges *ranges, int64_t end);
+
 /* Returns how many bytes of `span` are in the set. Linear in the number of spans that it overlaps. */
 int64_t kafka_ranges_overlap(const struct kafka_ranges *ranges, struct kafka_tcp_span span);
 

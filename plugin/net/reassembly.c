@@ -472,6 +472,17 @@ static struct kafka_stream_run *next_run(const struct kafka_stream_run *run)
     return list_item(&run->stream->runs, run->in_stream.next);
 }
 
+/* Frees a run that has no pieces. */
+static void remove_run(struct kafka_stream_run *run)
+{
+    struct kafka_stream *stream = run->stream;
+
+    list_remove(&run->in_stream);
+    stream->run_count--;
+    wmem_free(stream->pool->scope, run->state);
+    wmem_free(stream->pool->scope, run);
+}
+
 /* Merges `right` into `left`. If `left` has not read to the end of `right`, it continues with the state of `right`. */
 static void merge(struct kafka_stream_run *left, struct kafka_stream_run *right)
 {
@@ -489,10 +500,7 @@ static void merge(struct kafka_stream_run *left, struct kafka_stream_run *right)
         left->is_certain = right->is_certain;
         left->is_skipping = false;
     }
-    list_remove(&right->in_stream);
-    left->stream->run_count--;
-    wmem_free(pool->scope, right->state);
-    wmem_free(pool->scope, right);
+    remove_run(right);
 }
 
 /* Closes the gap between two runs. `left` reads the bytes of `right` for as long as it may find more in them. */
@@ -589,6 +597,28 @@ void kafka_stream_abandon(struct kafka_stream *stream, uint32_t sequence)
     if (run != NULL && run->end <= position_of(stream, sequence)) {
         consume(run, run->end, false);
         free_joined(stream);
+    }
+}
+
+static void free_pieces(struct link *list)
+{
+    struct piece *piece;
+
+    while ((piece = list_first(list)) != NULL) {
+        free_piece(piece);
+    }
+}
+
+void kafka_stream_truncate(struct kafka_stream *stream, uint32_t sequence)
+{
+    int64_t end = position_of(stream, sequence);
+    struct kafka_stream_run *run;
+
+    while ((run = list_item(&stream->runs, stream->runs.previous)) != NULL && run->start > end) {
+        free_joined(stream);
+        free_pieces(&run->kept);
+        free_pieces(&run->pending);
+        remove_run(run);
     }
 }
 

@@ -100,6 +100,9 @@ void kafka_stream_add(struct kafka_stream *stream, const struct kafka_stream_seg
 /* Gives up the incomplete message at the end of the stream, unless it has bytes at or after `sequence`. */
 void kafka_stream_abandon(struct kafka_stream *stream, uint32_t sequence);
 
+/* Forgets the runs that start after `sequence`, whose bytes have turned out not to belong to the stream. */
+void kafka_stream_truncate(struct kafka_stream *stream, uint32_t sequence);
+
 /* Consumes the next `length` bytes, which `data` must have: one message, or else bytes in which none starts. */
 void kafka_stream_consume(const struct kafka_stream_data *data, size_t length, bool is_message);
 

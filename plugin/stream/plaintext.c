@@ -212,6 +212,9 @@ static void add_segment(struct kafka_call *call)
         .follows_gap = flow != NULL && flow->syn.frame != 0 && !flow->has_preamble,
     };
 
+    if (flow != NULL && flow->has_undone_jump) {
+        kafka_stream_truncate(stream, flow->origin + (uint32_t)flow->sent.end);
+    }
     if (kafka_locate_disproves_guess(call, kafka_stream_last_state(stream))) {
         kafka_stream_abandon(stream, segment.sequence);
     }

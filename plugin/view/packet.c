@@ -128,11 +128,9 @@ struct kafka_connection *kafka_connection_get(packet_info *pinfo)
     }
     /*
      * TCP may split a connection into two conversations, which then share their state: if it is redirected, or, since
-     * Wireshark 4.4, if one side's FIN is captured before the other's SYN.
+     * Wireshark 4.4, if one side's FIN is captured before the other's SYN. A stray SYN does the same.
      */
-    bool is_split =
-        flow != NULL && (flow->tcp->is_redirected ||
-                         (connection == NULL && MAX(flow->fin.frame, kafka_tcp_peer(flow)->fin.frame) != 0));
+    bool is_split = flow != NULL && (flow->tcp->is_redirected || connection == NULL);
     struct kafka_connection *shared = is_split ? flow->tcp->connection : NULL;
 
     if (connection == NULL || (shared != NULL && shared != connection)) {

@@ -216,7 +216,8 @@ wmem_array_t *kafka_record_sets(const struct kafka_decoded *message)
     cache->has_sets = true;
     KAFKA_FOR_EACH_ITEM (item, message) {
         if (item->has_records) {
-            const struct kafka_record_set set = describe(message, item);
+            struct kafka_record_set set = describe(message, item);
+            set.message = message;
             kafka_list_add(&cache->sets, message->pool, &set, sizeof set);
         }
     }

@@ -14,9 +14,6 @@
 /* The same after an RST. This allows for one dropped packet, and is less than Linux adds when it reuses ports. */
 #define MAX_DISTANCE_AFTER_RESET 65535
 
-/* Maximum plausible unacknowledged bytes. This exceeds Linux's default limits for the socket buffers. */
-#define MAX_IN_FLIGHT (INT64_C(16) * 1024 * 1024)
-
 uint64_t kafka_tracked_connections;
 
 struct kafka_tcp_order {
@@ -92,8 +89,8 @@ static bool is_missing_half(const struct kafka_tcp_flow *flow, const struct kafk
         return unacknowledged == 0;
     }
     int64_t distance = kafka_tcp_offset(flow, segment->sequence) - flow->sent.end;
-    bool fits_peer = unacknowledged >= -1 && unacknowledged <= MAX_IN_FLIGHT;
-    return fits_peer && ABS(distance) <= MAX_IN_FLIGHT;
+    bool fits_peer = unacknowledged >= -1 && unacknowledged <= KAFKA_TCP_MAX_IN_FLIGHT;
+    return fits_peer && ABS(distance) <= KAFKA_TCP_MAX_IN_FLIGHT;
 }
 
 /*
@@ -199,11 +196,32 @@ static struct kafka_tcp_flow *find_replaced(const struct kafka_tcp *current, con
     return fits ? flow : NULL;
 }
 
+/* Returns whether both numbers of a segment lie within what a connection has sent so far. */
+static bool continues(struct kafka_tcp *tcp, const struct kafka_tcp_segment *segment)
+{
+    const struct kafka_tcp_flow *flow = kafka_tcp_select_flow(tcp, &segment->source, &segment->destination);
+    bool has_ack = (segment->flags & KAFKA_TCP_ACK) != 0;
+
+    return distance_from(flow, segment->sequence) == 0 &&
+           (!has_ack || distance_from(kafka_tcp_peer(flow), segment->acknowledgment) == 0);
+}
+
+/* Returns whether a single packet has replaced a connection, and the segment shows that this connection goes on. */
+static bool disproves_reuse(struct kafka_tcp *tcp, const struct kafka_tcp_segment *segment)
+{
+    bool has_one_packet = tcp->flows[0].last.frame == tcp->first.frame && tcp->flows[1].last.frame == 0;
+
+    if (tcp->replaced == NULL || !has_one_packet || (segment->flags & (KAFKA_TCP_SYN | KAFKA_TCP_RST)) != 0) {
+        return false;
+    }
+    return find_replaced(tcp, segment) != NULL && continues(tcp->replaced, segment) && !continues(tcp, segment);
+}
+
 struct kafka_tcp_flow *kafka_tcp_ensure_flow(struct kafka_tcp_connections *all, const struct kafka_tcp_segment *segment)
 {
     struct kafka_tcp_flow *current = kafka_tcp_find(all, &segment->source, &segment->destination);
 
-    if (current != NULL && !reuses_ports(current, segment)) {
+    if (current != NULL && !reuses_ports(current, segment) && !disproves_reuse(current->tcp, segment)) {
         return current;
     }
     const struct kafka_endpoint key[2] = {segment->source, segment->destination};

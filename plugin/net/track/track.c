@@ -2,7 +2,7 @@
 /*
  * Follows the sequence and acknowledgment numbers of each flow (one direction of a connection), and passes what they
  * show to the other trackers. It also infers:
- * - An ignored RST: both sides exchange new data MIN_SURVIVAL or more after it. An ignored FIN: data continues there.
+ * - An ignored RST: both sides still send KAFKA_TCP_MAX_TRANSIT after it. An ignored FIN: data continues there.
  * - The client: the side that sends the SYN. Otherwise content.h finds it.
  */
 #include "net/track/track.h"
@@ -11,10 +11,8 @@
 #include "net/track/content.h"
 #include "net/track/delivery.h"
 #include "net/track/drops.h"
+#include "net/track/jumps.h"
 #include "net/track/sources.h"
-
-/* Packets that were in flight when a connection was reset have arrived after this time. */
-#define MIN_SURVIVAL (1000 * KAFKA_MILLISECOND)
 
 /* Records that the bytes before `end` were sent. Nothing follows a FIN, although it consumes a sequence number. */
 static void extend(struct kafka_tcp_flow *flow, int64_t end)
@@ -248,8 +246,8 @@ static void track_close_order(const struct kafka_tcp_flow *flow, const struct ka
 }
 
 /*
- * Returns whether the segment acknowledges data that the peer sent long after the flow's RST. The peer has then ignored
- * the RST, as it does if a middlebox forges one with the wrong sequence number (RFC 5961, section 3.2).
+ * Returns whether the segment acknowledges all data of a peer that was still active long after the flow's RST. The peer
+ * has then ignored the RST, as it does if a middlebox forges one with a wrong sequence number (RFC 5961, section 3.2).
  */
 static bool disproves_reset(const struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
@@ -259,8 +257,8 @@ static bool disproves_reset(const struct kafka_tcp_flow *flow, const struct kafk
         return false;
     }
     int64_t acknowledged = kafka_tcp_offset(peer, segment->acknowledgment);
-    bool acknowledges_latest = acknowledged > peer->acknowledged && acknowledged >= peer->reached;
-    return acknowledges_latest && kafka_time_between(&flow->rst.time, &peer->last_payload.time) >= MIN_SURVIVAL;
+    bool acknowledges_latest = acknowledged >= peer->reached;
+    return acknowledges_latest && kafka_time_between(&flow->rst.time, &peer->last.time) >= KAFKA_TCP_MAX_TRANSIT;
 }
 
 /* Returns whether the segment has data right after the flow's FIN. A single byte may be a keep-alive. */
@@ -288,12 +286,14 @@ struct kafka_tcp_flow *kafka_tcp_track(struct kafka_tcp_connections *all, const 
 
     kafka_tcp_track_time(all, segment);
     kafka_sources_track_segment(flow, segment);
-    track_close_order(flow, segment);
     /* Ignore the sequence numbers of an RST, because its sender may not know the connection. */
     if ((segment->flags & KAFKA_TCP_RST) != 0) {
+        track_close_order(flow, segment);
         kafka_tcp_set_once(&flow->rst, segment);
         return flow;
     }
+    kafka_jumps_track(flow, segment);
+    track_close_order(flow, segment);
     track_survival(flow, segment);
     check_origin(flow, segment);
     track_sequence(flow, segment);

@@ -345,6 +345,9 @@ static void show_entries(struct kafka_records_view *view, struct kafka_cursor *c
         } else {
             show_entry(&entry_view, &entry);
         }
+        if (entry.status == KAFKA_ITEM_PARTIAL && kafka_parser_has_stopped_searching(&budget->read)) {
+            kafka_expert_add(view->show->pinfo, view->item, &ei_kafka_trial_limit);
+        }
         if (view->wants.visible && !view->show->has_expanded_records) {
             view->show->has_expanded_records = true;
             kafka_tree_expand(kafka_tree_last_item(parent), view->show->item);

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "net/track/jumps.h"
+
+/* What one of a segment's two numbers says about a flow. Positions are stream offsets. */
+struct claim {
+    bool is_ack;   /* the number is the acknowledgment number, so the flow is the receiver's */
+    int64_t start; /* of the payload; equals `end` if there is none, and for an acknowledgment */
+    int64_t end;
+    int64_t order; /* the segment's other number; it never decreases in the order of sending */
+};
+
+/* Returns whether a claim that falls short of the jump cannot be explained by reordering or retransmission. */
+static bool contradicts(const struct kafka_tcp_jump *jump, const struct claim *claim, const nstime_t *now)
+{
+    if (jump->end - claim->end > KAFKA_TCP_MAX_IN_FLIGHT) {
+        return true;
+    }
+    /* A side's acknowledgment numbers never decrease, nor do the sequence numbers of its segments without data. */
+    bool is_same_series = claim->is_ack == jump->is_ack && claim->start == claim->end;
+    bool is_sent_later = claim->order > jump->order || kafka_time_between(&jump->at.time, now) >= KAFKA_TCP_MAX_TRANSIT;
+    return is_same_series && is_sent_later;
+}
+
+/* Returns the flow to what the other packets have shown. */
+static void undo_jump(struct kafka_tcp_flow *flow)
+{
+    const struct kafka_tcp_jump *jump = &flow->jump;
+    struct kafka_tcp_decoding *decoding = &flow->decoding;
+    int64_t end = jump->sent;
+
+    flow->sent.end = end;
+    flow->reached = jump->reached;
+    flow->acknowledged = jump->acknowledged;
+    flow->answered = MIN(flow->answered, jump->acknowledged);
+    flow->read_end = MIN(flow->read_end, end);
+    flow->delivery.timer.end = MIN(flow->delivery.timer.end, end);
+    flow->delivery.resent.newest_end = MIN(flow->delivery.resent.newest_end, end);
+    flow->burst.start = MIN(flow->burst.start, end);
+    flow->has_undone_jump = true;
+    kafka_ranges_truncate(&flow->captured, end);
+    kafka_ranges_truncate(&decoding->decoded, end);
+    decoding->head_end = MIN(decoding->head_end, end);
+    if (decoding->awaited.start > end) {
+        decoding->awaited = (struct kafka_tcp_span){0};
+        decoding->awaited_frame = 0;
+    }
+    if (flow->fin.frame == jump->at.frame) {
+        flow->fin = (struct kafka_frame_time){0};
+        flow->tcp->is_end_published = false;
+    }
+}
+
+/* Compares a claim with the flow's unconfirmed jump. */
+static void check_jump(struct kafka_tcp_flow *flow, const struct claim *claim, const nstime_t *now)
+{
+    struct kafka_tcp_jump *jump = &flow->jump;
+
+    /* A keep-alive starts one byte early (RFC 9293, section 3.8.4). */
+    if (claim->end >= jump->end - 1) {
+        jump->at.frame = 0;
+    } else if (contradicts(jump, claim, now)) {
+        undo_jump(flow);
+        jump->at.frame = 0;
+    } else {
+        int64_t *highest = claim->is_ack ? &jump->acknowledged : &jump->reached;
+        *highest = MAX(*highest, claim->end);
+        jump->sent = MAX(jump->sent, claim->end);
+    }
+}
+
+static void track_claim(struct kafka_tcp_flow *flow, const struct claim *claim, const struct kafka_frame_time *now)
+{
+    if (flow->jump.at.frame != 0) {
+        check_jump(flow, claim, &now->time);
+    }
+    /* A FIN takes one number. */
+    if (claim->start > flow->sent.end + 1) {
+        flow->jump = (struct kafka_tcp_jump){
+            .at = *now,
+            .is_ack = claim->is_ack,
+            .end = claim->end,
+            .order = claim->order,
+            .sent = flow->sent.end,
+            .reached = flow->reached,
+            .acknowledged = flow->acknowledged,
+        };
+    }
+}
+
+void kafka_jumps_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    struct kafka_tcp_flow *peer = kafka_tcp_peer(flow);
+
+    if (!flow->has_origin || (segment->flags & KAFKA_TCP_SYN) != 0) {
+        return;
+    }
+    bool has_ack = (segment->flags & KAFKA_TCP_ACK) != 0 && peer->has_origin;
+    int64_t start = kafka_tcp_offset(flow, segment->sequence);
+    int64_t end = start + segment->length;
+    int64_t acknowledged = has_ack ? kafka_tcp_offset(peer, segment->acknowledgment) : peer->acknowledged;
+
+    /* The acknowledgments before a flow's first packet are for check_origin() in track.c to judge. */
+    if (flow->last.frame != 0) {
+        track_claim(flow, &(struct claim){.start = start, .end = end, .order = acknowledged}, &segment->at);
+    }
+    if (has_ack && peer->last.frame != 0) {
+        const struct claim ack = {.is_ack = true, .start = acknowledged, .end = acknowledged, .order = end};
+        track_claim(peer, &ack, &segment->at);
+    }
+}
