@@ -31,7 +31,8 @@ void kafka_connection_mark_untried(struct kafka_connection *connection, uint32_t
     if (connection->untried_total != NULL && !kafka_connection_is_untried(connection, frame)) {
         (*connection->untried_total)++;
     }
-    kafka_ranges_add(&connection->untried_frames, connection->scope, (struct kafka_tcp_span){frame, (int64_t)frame + 1});
+    kafka_ranges_add(&connection->untried_frames, connection->scope,
+                     (struct kafka_tcp_span){frame, (int64_t)frame + 1});
 }
 
 bool kafka_connection_end_trials(struct kafka_connection *connection, uint32_t frame)

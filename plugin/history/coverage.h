@@ -66,7 +66,7 @@ struct kafka_coverage {
     uint64_t truncated; /* among them, those whose end is missing */
     struct kafka_omitted
         unread_tls;              /* KAFKA_OMITTED_TLS_NO_KEYS, plus connections on unrelated ports or without data */
-    uint64_t untried_frames; /* for which a connection's budget has refused a trial */
+    uint64_t untried_frames;     /* for which a connection's budget has refused a trial */
     uint64_t missing_handshakes; /* among KAFKA_OMITTED_TLS_NO_KEYS */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_broker_tls; /* one of `unread_tls` goes to a port that brokers use */

@@ -2,6 +2,7 @@
 #include "history/decoded.h"
 
 #include "history/inference.h"
+#include "history/secrets.h"
 
 struct kafka_decoded *kafka_decoded_new(wmem_allocator_t *pool, struct kafka_history *history,
                                         const struct kafka_frame_time *at)
@@ -42,6 +43,10 @@ void kafka_decoded_set_pdu(struct kafka_decoded *message, struct kafka_connectio
     if (api == NULL || !(info->is_request ? kafka_find_request_body(&valid, &info->body)
                                           : kafka_find_response_body(&valid, api, version, &info->body))) {
         info->body.message = NULL;
+        return;
+    }
+    if (!info->is_request && pdu->exchange != NULL && pdu->exchange->has_unknown_secrets) {
+        kafka_secrets_mask_text(message->pool, &info->body);
     }
 }
 

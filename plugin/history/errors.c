@@ -178,7 +178,7 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
         level->subject.ref.partition = (int32_t)leaf->integer;
     } else if (meaning == KAFKA_MEANING_RESOURCE_TYPE || meaning == KAFKA_MEANING_CONFIG_RESOURCE_TYPE) {
         walk->resource_meaning = resource_meaning(leaf);
-    } else if (!walk->omits_text && leaf->value.length > 0 && leaf->value.offset + leaf->value.length <= walk->bytes->captured) {
+    } else if (leaf->value.length > 0 && leaf->value.offset + leaf->value.length <= walk->bytes->captured) {
         on_name(walk, leaf);
     }
 }

@@ -28,8 +28,8 @@ struct kafka_exchange_state {
     const struct kafka_session_timeout *session_timeout; /* the member timed out before this request */
     struct kafka_forwarded *forwarded;                   /* request embedded in an Envelope */
     struct kafka_secrets *secrets;                       /* request secrets to redact in the response */
-    struct kafka_name invalid_request; /* a copy, if the exchange has_unknown_secrets; or empty */
-    int8_t coordinator_type;           /* key type of a FindCoordinator request */
+    struct kafka_name invalid_request;                   /* a copy, if the exchange has_unknown_secrets; or empty */
+    int8_t coordinator_type;                             /* key type of a FindCoordinator request */
 };
 
 /* Returns the exchange's state, allocating it on first use. */

@@ -48,7 +48,7 @@ struct kafka_exchange {
     struct kafka_exchange *earlier; /* the preceding request in the client's stream, or NULL */
     /* Queue of requests with the same correlation ID, oldest first. The head's `previous` points to the tail. */
     struct kafka_exchange *next;
-    struct kafka_exchange *previous; /* NULL unless the request is in flight */
+    struct kafka_exchange *previous;         /* NULL unless the request is in flight */
     const struct kafka_identity *identity;   /* sender of the request, or NULL if unknown */
     struct kafka_confirmation *confirmation; /* of the request (unconfirmed.h), or NULL */
     struct kafka_exchange_state *state;      /* API-specific state (exchange_state.h), or NULL */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/secrets.h"
 
+#include <string.h>
+
 #include "wire/schema/password_configs.h"
 #include "wire/secret.h"
 
@@ -86,4 +88,30 @@ struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct 
         return NULL;
     }
     return wmem_memdup(scope, &search.found, sizeof search.found);
+}
+
+struct masking {
+    const struct kafka_cursor *original;
+    uint8_t *copy;
+};
+
+static void mask_leaf(void *context, const struct kafka_leaf *leaf)
+{
+    const struct masking *masking = context;
+
+    if (leaf->field->type == KAFKA_TYPE_STRING || leaf->field->meaning == KAFKA_MEANING_ENVELOPE_RESPONSE) {
+        const struct kafka_cursor text = kafka_enter_span(masking->original, &leaf->value);
+        memset(masking->copy + text.offset, '*', kafka_captured_remaining(&text));
+    }
+}
+
+void kafka_secrets_mask_text(wmem_allocator_t *scope, struct kafka_body *body)
+{
+    struct masking masking = {&body->cursor, wmem_memdup(scope, body->cursor.data, body->cursor.captured)};
+    struct kafka_visitor visitor = kafka_noop_visitor;
+    struct kafka_cursor cursor = body->cursor;
+
+    visitor.leaf = mask_leaf;
+    (void)kafka_walk(&cursor, body->message, body->version, &visitor, &masking);
+    body->cursor.data = masking.copy;
 }

@@ -24,6 +24,12 @@ struct kafka_secrets {
 /* Copies a request's secrets, including those inside an Envelope, into `scope`. Returns NULL if it can have none. */
 struct kafka_secrets *kafka_secrets_track(wmem_allocator_t *scope, const struct kafka_body *body);
 
+/*
+ * Points the body of a response to a copy in `scope`, in which all strings and a forwarded response consist of
+ * asterisks. The broker may repeat a misread secret in any of them.
+ */
+void kafka_secrets_mask_text(wmem_allocator_t *scope, struct kafka_body *body);
+
 /* Longer requests are not copied to kafka_exchange_state.invalid_request. */
 #define KAFKA_MAX_INVALID_REQUEST 4096
 

@@ -581,7 +581,8 @@ static void check_body(struct kafka_decoded *message, struct kafka_pdu *pdu)
     if (contents->result == KAFKA_WALK_MALFORMED || contents->has_misplaced_tag) {
         pdu->is_invalid = true;
     }
-    bool may_be_misread = message->info.is_request && contents->result == KAFKA_WALK_MALFORMED && message->exchange->has_unknown_secrets;
+    bool may_be_misread =
+        message->info.is_request && contents->result == KAFKA_WALK_MALFORMED && message->exchange->has_unknown_secrets;
     bool is_unreadable = contents->has_failed || may_be_misread;
     if (!is_unreadable && contents->overflow == 0) {
         return;

@@ -63,7 +63,7 @@ struct kafka_stream {
     int64_t position; /* of the latest segment */
     size_t size;      /* cost of the pieces */
     size_t max_pending;
-    GByteArray *joined; /* the bytes of the framer's latest call if it waits for one more segment, or else NULL */
+    GByteArray *joined;   /* the bytes of the framer's latest call if it waits for one more segment, or else NULL */
     int64_t joined_start; /* their position */
     struct kafka_ranges discarded; /* undecoded bytes and gaps that a limit has made the stream give up */
 };

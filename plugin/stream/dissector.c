@@ -31,12 +31,12 @@
 #include "view/pdu/pdu.h"
 #include "view/pdu/request_start.h"
 
-/* Reports if the connection's budget has refused a trial for this frame. */
+/* Reports if the connection's budget has refused a trial for this frame, even if it has no room for other expert infos.
+ */
 static void show_trial_limit(const struct kafka_call *call)
 {
     if (kafka_connection_is_untried(call->connection, call->pinfo->num)) {
-        proto_tree *tree = kafka_tree_for_note(kafka_tree_unless_full(call));
-        proto_tree_add_expert(tree, call->pinfo, &ei_kafka_trial_limit, call->tvb, 0, 0);
+        expert_add_info(call->pinfo, kafka_tree_last_item(call->tree), &ei_kafka_trial_limit);
     }
 }
 

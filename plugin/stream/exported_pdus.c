@@ -259,7 +259,7 @@ static tvbuff_t *reassemble(tvbuff_t *part, packet_info *pinfo, const struct tcp
     unsigned missing = tvb_reported_length(part) - captured;
     const uint8_t *bytes = tvb_get_ptr(head->tvb_data, 0, (int)size);
     tvbuff_t *message = tvb_new_child_real_data(part, bytes, size, (int)MIN((uint64_t)size + missing, INT32_MAX));
-    add_new_data_source(pinfo, message, "Reassembled Kafka");
+    kafka_frame_add_source(pinfo, message, "Reassembled Kafka");
     return message;
 }
 

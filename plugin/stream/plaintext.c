@@ -254,7 +254,8 @@ static struct kafka_segment_range range_of(const struct kafka_call *segment, uin
 }
 
 /* Shows a PDU in a later pass. `reassembled` has its bytes, or is NULL if the segment has all of them. */
-static void show_stored(struct kafka_call *segment, const struct kafka_pdu *pdu, const struct kafka_reassembled *reassembled)
+static void show_stored(struct kafka_call *segment, const struct kafka_pdu *pdu,
+                        const struct kafka_reassembled *reassembled)
 {
     const struct kafka_boundary boundary = kafka_boundary_of_pdu(pdu);
     const struct kafka_segment_range range = range_of(segment, pdu->sequence, pdu->size);

@@ -100,8 +100,7 @@ static bool is_response(struct kafka_call *call)
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
     return length >= MIN_RESPONSE_LENGTH && bytes.limit == call->length &&
-           kafka_need(&bytes, KAFKA_REQUEST_FIXED_SIZE) == KAFKA_OK &&
-           has_produce_key(&bytes) &&
+           kafka_need(&bytes, KAFKA_REQUEST_FIXED_SIZE) == KAFKA_OK && has_produce_key(&bytes) &&
            kafka_fit_request(&bytes) < KAFKA_FIT_BODY_PREFIX &&
            kafka_fit_any_response(&bytes, &call->connection->last_fit) == KAFKA_FIT_COMPLETE;
 }

@@ -457,7 +457,8 @@ static bool is_harmless(const struct kafka_leaf *leaf)
 }
 
 /* Adds a secret value. `length` and `value` are the leaf's length and value, clamped to the captured bytes. */
-static void show_secret(struct tree_builder *builder, const struct kafka_leaf *leaf, size_t length, struct kafka_span value)
+static void show_secret(struct tree_builder *builder, const struct kafka_leaf *leaf, size_t length,
+                        struct kafka_span value)
 {
     struct kafka_show *show = builder->show;
     bool has_masked_form = leaf->field->type == KAFKA_TYPE_STRING || leaf->field->type == KAFKA_TYPE_BYTES;

@@ -202,6 +202,19 @@ struct kafka_frame_budget *kafka_frame_budget(packet_info *pinfo)
     return &get_frame_state(pinfo)->budget;
 }
 
+/* Wireshark walks the whole list of data sources to append one, and to find the bytes of a field. */
+#define MAX_DATA_SOURCES 5000
+
+void kafka_frame_add_source(packet_info *pinfo, tvbuff_t *tvb, const char *name)
+{
+    struct kafka_frame_budget *budget = kafka_frame_budget(pinfo);
+
+    if (budget->data_sources < MAX_DATA_SOURCES) {
+        budget->data_sources++;
+        add_new_data_source(pinfo, tvb, name);
+    }
+}
+
 uint32_t kafka_frame_count_pdu(packet_info *pinfo)
 {
     return get_frame_state(pinfo)->pdu_count++;

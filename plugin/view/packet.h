@@ -69,6 +69,7 @@ struct kafka_frame_budget {
     uint32_t experts;                 /* expert infos added; see item/expert.h */
     struct kafka_account payloads;
     uint32_t decoded_items;      /* items for the contents of keys and values; see payload/context.h */
+    uint32_t data_sources;       /* see kafka_frame_add_source() */
     uint32_t payload_sources;    /* keys and values decompressed */
     uint32_t payloads_shown;     /* keys, values and headers with a subtree */
     bool decoded_limit_reported; /* the limit on decoded_items was reported */
@@ -78,6 +79,12 @@ struct kafka_frame_budget {
 
 /* Returns the current frame's budget, never NULL. Valid only while the frame is being dissected. */
 struct kafka_frame_budget *kafka_frame_budget(packet_info *pinfo);
+
+/*
+ * Adds `tvb` as a data source, which is a tab of Wireshark's bytes pane. Beyond thousands of them in one frame, this
+ * does nothing: the fields are still shown, but not their bytes.
+ */
+void kafka_frame_add_source(packet_info *pinfo, tvbuff_t *tvb, const char *name);
 
 /* Return the number of PDUs shown so far for this frame in this pass. kafka_frame_count_pdu() then increments it. */
 uint32_t kafka_frame_count_pdu(packet_info *pinfo);

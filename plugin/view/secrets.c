@@ -319,7 +319,8 @@ static void scan_range(struct search *search, size_t start, size_t end)
 static void on_leaf(void *context, const struct kafka_leaf *leaf)
 {
     struct search *search = context;
-    bool is_name = leaf->field->meaning == KAFKA_MEANING_TOPIC_NAME || leaf->field->meaning == KAFKA_MEANING_RESOURCE_NAME;
+    bool is_name =
+        leaf->field->meaning == KAFKA_MEANING_TOPIC_NAME || leaf->field->meaning == KAFKA_MEANING_RESOURCE_NAME;
 
     /* Names come from the request. If that is valid, they are shown there too. */
     if (!is_name || search->has_unknown_secrets) {
@@ -409,7 +410,7 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
         return tvb;
     }
     tvbuff_t *masked = tvb_new_child_real_data(tvb, search.copy, (unsigned)captured, (int)tvb_reported_length(tvb));
-    add_new_data_source(pinfo, masked, "Kafka (echoed secret masked)");
+    kafka_frame_add_source(pinfo, masked, "Kafka (echoed secret masked)");
     return masked;
 }
 

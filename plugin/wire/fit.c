@@ -7,8 +7,8 @@
 #include "wire/walk.h"
 
 /*
- * The allowances, in bytes examined. That for a segment covers trying every schema, or every common mistake, on a small
- * message. Valid traffic needs a fraction of them, even if most of its packets are missing.
+ * The allowances, in bytes examined. That for a segment that can hold a message covers trying every schema, or every
+ * common mistake, on a small one. Valid traffic needs a fraction of them, even if most of its packets are missing.
  */
 #define INITIAL_ALLOWANCE     (INT64_C(256) * 1024)
 #define ALLOWANCE_PER_SEGMENT 8192
@@ -16,7 +16,10 @@
 
 void kafka_trials_earn(struct kafka_trial_budget *budget, size_t captured)
 {
-    budget->balance += ALLOWANCE_PER_SEGMENT + ALLOWANCE_PER_BYTE * (int64_t)captured;
+    budget->balance += ALLOWANCE_PER_BYTE * (int64_t)captured;
+    if (captured >= KAFKA_LENGTH_SIZE + KAFKA_RESPONSE_FIXED_SIZE) {
+        budget->balance += ALLOWANCE_PER_SEGMENT;
+    }
 }
 
 void kafka_trials_begin(struct kafka_trial_budget *budget)

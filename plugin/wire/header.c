@@ -17,7 +17,8 @@ static enum kafka_status read_client_id(struct kafka_cursor *cursor, struct kafk
         return status;
     }
     *client_id = (struct kafka_span){copy.offset, length > 0 ? (size_t)length : 0, length < 0};
-    status = client_id->length > kafka_declared_remaining(&copy) ? KAFKA_BAD_LENGTH : kafka_need(&copy, client_id->length);
+    status =
+        client_id->length > kafka_declared_remaining(&copy) ? KAFKA_BAD_LENGTH : kafka_need(&copy, client_id->length);
     if (status == KAFKA_OK) {
         cursor->offset = copy.offset + client_id->length;
     }

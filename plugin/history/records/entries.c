@@ -27,7 +27,8 @@ bool kafka_entries_next(struct kafka_entries *entries)
         has_bad_length ? KAFKA_READ_CORRUPT : kafka_parser_check(entries->parser, entry, entries->cursor.data);
     if (entries->result == KAFKA_READ_PARTIAL) {
         const struct kafka_decoded *message = entries->set->message;
-        if (message != NULL && kafka_parser_has_stopped_searching(&entries->parser->budget)) {
+        bool has_connection = message != NULL && message->connection != NULL;
+        if (has_connection && kafka_parser_has_stopped_searching(&entries->parser->budget)) {
             kafka_connection_mark_untried(message->connection, message->info.at.frame);
         }
         if (origin == KAFKA_SET_FETCH || origin == KAFKA_SET_SHARE_FETCH) {

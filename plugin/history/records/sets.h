@@ -17,7 +17,7 @@ enum kafka_set_origin { KAFKA_SET_PRODUCE, KAFKA_SET_FETCH, KAFKA_SET_SHARE_FETC
 struct kafka_record_set {
     size_t position; /* byte offset of the records in records.data; the key for kafka_list_find() */
     enum kafka_set_origin origin;
-    const struct kafka_decoded *message; /* NULL in a log file */
+    const struct kafka_decoded *message;     /* NULL in a log file */
     const struct kafka_partition *partition; /* never NULL, but its topic may be */
     struct kafka_partition_ref ref;          /* the same */
     struct kafka_cursor records;

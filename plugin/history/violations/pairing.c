@@ -32,7 +32,8 @@ static bool is_repeated(const struct kafka_connection *connection, int32_t id, c
     if (previous == NULL || previous->has_wrong_id) {
         return false;
     }
-    return previous->exchange->correlation_id == id && previous->size - KAFKA_LENGTH_SIZE == kafka_declared_remaining(bytes);
+    return previous->exchange->correlation_id == id &&
+           previous->size - KAFKA_LENGTH_SIZE == kafka_declared_remaining(bytes);
 }
 
 struct kafka_exchange *kafka_find_assumed_request(const struct kafka_connection *connection,

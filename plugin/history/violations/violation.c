@@ -94,8 +94,8 @@ static enum pending_kind classify_response(const struct kafka_cursor *bytes, con
 }
 
 /* Returns the exchange of the pending message that starts at `sequence`, or NULL. */
-static struct kafka_exchange *find_exchange(const struct kafka_connection *connection, bool to_broker, uint32_t sequence,
-                                            const struct kafka_cursor *bytes)
+static struct kafka_exchange *find_exchange(const struct kafka_connection *connection, bool to_broker,
+                                            uint32_t sequence, const struct kafka_cursor *bytes)
 {
     struct kafka_exchange *last = connection->last_request;
 
@@ -107,7 +107,8 @@ static struct kafka_exchange *find_exchange(const struct kafka_connection *conne
 
 /* Describes the message, except for where it ends. `bytes` is limited to the pending bytes. */
 static struct kafka_overlong describe_overlong(const struct kafka_connection *connection, bool to_broker,
-                                               const struct kafka_pending_check *check, const struct kafka_cursor *bytes)
+                                               const struct kafka_pending_check *check,
+                                               const struct kafka_cursor *bytes)
 {
     struct kafka_exchange *exchange = find_exchange(connection, to_broker, check->sequence, bytes);
     bool is_sasl = exchange != NULL && kafka_is_sasl_api(exchange->api_key);

@@ -49,8 +49,8 @@ struct kafka_overlong {
 
 /* The state of a connection. */
 struct kafka_violations {
-    struct kafka_violation *unresolved;  /* or NULL */
-    struct kafka_violation *non_message; /* for bytes that are no message, after which the connection is not intact */
+    struct kafka_violation *unresolved;    /* or NULL */
+    struct kafka_violation *non_message;   /* for bytes that are no message, after which the connection is not intact */
     struct kafka_pending_check *checks[2]; /* defined in violation.c; indexed like kafka_connection.streams, or NULL */
 };
 

@@ -8,6 +8,7 @@
 #include "view/capture.h"
 #include "view/payload/contents.h"
 #include "view/payload/encoding.h"
+#include "view/packet.h"
 
 /* Upper estimates of the items that other dissectors add: JSON per member, an unknown one per byte. */
 #define ITEMS_PER_JSON_VALUE 7
@@ -146,7 +147,7 @@ static tvbuff_t *new_body(const struct kafka_payload_view *view)
     tvbuff_t *tvb =
         tvb_new_child_real_data(records->tvb, payload->body, (unsigned)payload->body_size, (int)payload->body_size);
     if (records->budget->payload_sources++ < MAX_DATA_SOURCES) {
-        add_new_data_source(records->show->pinfo, tvb, "Decompressed payload");
+        kafka_frame_add_source(records->show->pinfo, tvb, "Decompressed payload");
     }
     return tvb;
 }

@@ -9,6 +9,7 @@
 #include "host/tcp_fields.h"
 #include "host/tree.h"
 #include "view/item/fields.h"
+#include "view/packet.h"
 
 static int hf_fragments = -1;
 static int hf_fragment = -1;
@@ -102,7 +103,7 @@ tvbuff_t *kafka_fragments_show(tvbuff_t *segment, packet_info *pinfo, proto_tree
 {
     tvbuff_t *tvb = tvb_new_child_real_data(segment, message->bytes, message->captured, (int)message->length);
 
-    add_new_data_source(pinfo, tvb, "Reassembled Kafka");
+    kafka_frame_add_source(pinfo, tvb, "Reassembled Kafka");
     for (uint32_t i = 0; i < message->fragment_count && !kafka_is_single_pass(); i++) {
         kafka_depend_on_frame(pinfo, message->fragments[i].at.frame);
     }

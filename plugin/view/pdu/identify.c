@@ -15,7 +15,9 @@ static void identify_unmatched(struct kafka_pdu_view *view)
     packet_info *pinfo = view->show.pinfo;
     const struct kafka_assumption *assumption = view->assumption;
 
-    if (view->show.pdu->has_wrong_id) {
+    if (kafka_need(&view->cursor, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK) {
+        kafka_text_string(&view->title, "Response, truncated header");
+    } else if (view->show.pdu->has_wrong_id) {
         kafka_text_string(&view->title, "Response (no such request)");
     } else if (view->show.pdu->is_early) {
         kafka_text_string(&view->title, "Response (captured before its request)");

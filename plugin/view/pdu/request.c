@@ -77,8 +77,8 @@ static void show_client_id(struct kafka_pdu_view *view)
         item = proto_tree_add_item(view->show.tree, hf_kafka_problem, view->show.tvb, (int)offset, 2, ENC_NA);
         kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_bad_string_length,
                                 "The client ID has invalid length %d: %zu bytes remain%s%s",
-                                tvb_get_ntohis(view->show.tvb, (int)offset), kafka_declared_remaining(&view->cursor) - 2,
-                                *mistake != '\0' ? "; " : "", mistake);
+                                tvb_get_ntohis(view->show.tvb, (int)offset),
+                                kafka_declared_remaining(&view->cursor) - 2, *mistake != '\0' ? "; " : "", mistake);
     }
 }
 
@@ -156,10 +156,10 @@ void kafka_request_show(struct kafka_pdu_view *view)
     const struct kafka_request_header *header = &view->header;
 
     if (!view->has_header) {
-        kafka_expert_add_format(view->show.pinfo, view->show.item,
-                                kafka_declared_remaining(&view->cursor) < KAFKA_REQUEST_FIXED_SIZE ? &ei_kafka_short
-                                                                                          : &ei_kafka_truncated,
-                                "Incomplete request header");
+        kafka_expert_add_format(
+            view->show.pinfo, view->show.item,
+            kafka_declared_remaining(&view->cursor) < KAFKA_REQUEST_FIXED_SIZE ? &ei_kafka_short : &ei_kafka_truncated,
+            "Incomplete request header");
         kafka_pdu_show_unknown(view);
         return;
     }

@@ -143,8 +143,8 @@ tvbuff_t *kafka_decompress_records(const struct kafka_records_view *view, proto_
 
 void kafka_add_data_source(const struct kafka_records_view *view, tvbuff_t *decompressed)
 {
-    add_new_data_source(view->show->pinfo, decompressed,
-                        view->wants.visible
-                            ? wmem_strdup_printf(view->show->pinfo->pool, "%s, decompressed", kafka_entry_text(view))
-                            : "Decompressed records");
+    kafka_frame_add_source(view->show->pinfo, decompressed,
+                           view->wants.visible
+                               ? wmem_strdup_printf(view->show->pinfo->pool, "%s, decompressed", kafka_entry_text(view))
+                               : "Decompressed records");
 }

@@ -445,6 +445,7 @@ static void register_experts(int proto)
     };
 
     kafka_register_group_experts(&kafka_entry_header_fields, proto, header_experts, array_length(header_experts));
+    kafka_field_group_add(&kafka_entry_header_fields, ei_kafka_trial_limit.hf);
     kafka_register_group_experts(&walk_fields, proto, record_experts, array_length(record_experts));
     kafka_field_group_add(&walk_fields, ei_kafka_unknown_codec.hf);
     /* Both the header checks and the record checks can raise these. */

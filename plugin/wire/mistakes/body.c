@@ -52,10 +52,10 @@ struct search {
     struct kafka_cursor bytes;
     const struct kafka_message_type *type; /* NULL if there is no header */
     struct kafka_reading declared;
-    bool has_declared_header; /* the header is valid as declared */
+    bool has_declared_header;          /* the header is valid as declared */
     struct kafka_trial_budget *budget; /* NULL if there is no limit */
-    enum fit best;            /* of the readings in `result` */
-    unsigned listed;          /* in result.mistake */
+    enum fit best;                     /* of the readings in `result` */
+    unsigned listed;                   /* in result.mistake */
     struct kafka_readings result;
 };
 
@@ -341,7 +341,8 @@ static struct search begin_search(const struct kafka_cursor *bytes, const struct
     };
 }
 
-struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type, struct kafka_trial_budget *budget)
+struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type,
+                                          struct kafka_trial_budget *budget)
 {
     const struct kafka_message *message = type.is_request ? type.api->request : type.api->response;
     struct search search = begin_search(bytes, message, type.version);
@@ -381,7 +382,8 @@ struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *byt
     if (kafka_read_request_header(&cursor, &header) != KAFKA_OK || header.api == NULL) {
         return (struct kafka_readings){0};
     }
-    return kafka_find_readings(bytes, (struct kafka_message_type){header.api, header.api_version, .is_request = true}, budget);
+    return kafka_find_readings(bytes, (struct kafka_message_type){header.api, header.api_version, .is_request = true},
+                               budget);
 }
 
 struct kafka_readings kafka_find_versions(const struct kafka_body *body)

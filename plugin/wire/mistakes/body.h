@@ -55,7 +55,8 @@ struct kafka_message_type {
  * declared, has an unknown version, or was not captured completely, or if `budget` runs out. The budget must have
  * begun, or be NULL for no limit.
  */
-struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type, struct kafka_trial_budget *budget);
+struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, struct kafka_message_type type,
+                                          struct kafka_trial_budget *budget);
 
 /* Like kafka_find_readings(), for a request, whose header has its type. */
 struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *bytes, struct kafka_trial_budget *budget);

@@ -109,7 +109,8 @@ static void read_body(struct kafka_legacy_record *record, struct kafka_cursor *c
         return;
     }
     if (read_bytes(record, cursor, KAFKA_RECORD_ERROR_KEY_LENGTH, &record->key) &&
-        read_bytes(record, cursor, KAFKA_RECORD_ERROR_VALUE_LENGTH, &record->value) && kafka_declared_remaining(cursor) > 0) {
+        read_bytes(record, cursor, KAFKA_RECORD_ERROR_VALUE_LENGTH, &record->value) &&
+        kafka_declared_remaining(cursor) > 0) {
         (void)fail(record, KAFKA_RECORD_ERROR_TRAILING_BYTES, cursor->offset);
     }
 }

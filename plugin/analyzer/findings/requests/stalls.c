@@ -399,9 +399,8 @@ static void on_message(void *context, const struct kafka_decoded *message)
         }
         return;
     }
-    if (exchange->is_first_of_version) {
-        (void)get_connection(state, message->connection);
-    }
+    /* Any request adds the connection, because it may have survived a stray FIN or RST. */
+    (void)get_connection(state, message->connection);
     if (!exchange->follows_response) {
         track_held_write(state, message->connection, exchange, &message->connection->fetch_time);
     }

@@ -91,7 +91,8 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
     const struct state *state = context;
     const char *rack = message->sender->client->rack;
 
-    if (rack == NULL || set->origin != KAFKA_SET_FETCH || set->is_replication || kafka_declared_remaining(&set->records) == 0) {
+    if (rack == NULL || set->origin != KAFKA_SET_FETCH || set->is_replication ||
+        kafka_declared_remaining(&set->records) == 0) {
         return;
     }
     const struct kafka_broker_id broker = message->connection->broker.known.node;

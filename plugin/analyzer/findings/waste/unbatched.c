@@ -69,8 +69,8 @@ static bool on_entry(void *state, const struct kafka_decoded *message, const str
     if (producer->request == message->exchange) {
         return false;
     }
-    bool is_single = kafka_list_count(kafka_record_sets(message)) == 1 && kafka_declared_remaining(&entries->cursor) == 0 &&
-                     kafka_entry_offset_count(&entries->entry) == 1;
+    bool is_single = kafka_list_count(kafka_record_sets(message)) == 1 &&
+                     kafka_declared_remaining(&entries->cursor) == 0 && kafka_entry_offset_count(&entries->entry) == 1;
     kafka_streak_add(&producer->streak, &rule, &message->info.at,
                      is_single && producer->request != NULL &&
                          was_waiting(producer, set->partition, &message->info.at.time));

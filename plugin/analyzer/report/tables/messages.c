@@ -240,7 +240,8 @@ static void add_response(struct kafka_table_run *run, const struct kafka_tapped 
         [COLUMN_INTERRUPTED] = kafka_cell_boolean(is_interrupted),
         [COLUMN_API] = kafka_cell_api(message),
         [COLUMN_API_KEY] = kafka_cell_nonnegative(kafka_tapped_api_key(message)),
-        [COLUMN_RESPONSE_BYTES] = kafka_cell_integer((int64_t)kafka_declared_remaining(&message->bytes) + KAFKA_LENGTH_SIZE),
+        [COLUMN_RESPONSE_BYTES] =
+            kafka_cell_integer((int64_t)kafka_declared_remaining(&message->bytes) + KAFKA_LENGTH_SIZE),
         [COLUMN_ERRORS] = kafka_cell_integer(0),
         [COLUMN_ERROR_CODES] = list_codes(&codes, message, false),
         [COLUMN_ROUTINE_CODES] = list_codes(&routine_codes, message, true),
