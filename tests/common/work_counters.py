@@ -4,8 +4,9 @@
 import re
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
-from tests.common.tshark import Tshark, TsharkError
+from tests.common.tshark import Tshark, TsharkError, plugin_dir
 
 NO_WORK = {
     "checksums": 0,
@@ -47,3 +48,18 @@ def count_tcp_work(path: Path, *args: str) -> tuple[int, int]:
     """Returns the numbers of TCP connections that were tracked, and of segments that were stored for later."""
     counters = _read_counters(path, *args, check_stderr=False)
     return counters["tracked_connections"], counters["stored_segments"]
+
+
+class Cost(NamedTuple):
+    examined: int  # bytes that walks, searches and copies have passed
+    allocated: int  # bytes that were requested from an allocator, even if they were freed later
+
+
+def count_cost(path: Path, *args: str) -> Cost:
+    """Returns the cost of reading a capture. The allocations include Wireshark's own after it has started."""
+    environment = (("WIRESHARK_LOG_NOISY", "Kafka"), ("WIRESHARK_DEBUG_WMEM_OVERRIDE", "simple"))
+    tshark = Tshark(extra_env=environment, preload=(plugin_dir().parent / "tests" / "count_allocations.so",))
+    stderr = tshark.read(path, args, check_stderr=False).stderr
+    examined = dict(LOG_LINE.findall(stderr))["bytes_examined"]
+    (allocated,) = re.findall(r"^allocated (\d+)$", stderr, re.MULTILINE)
+    return Cost(int(examined), int(allocated))

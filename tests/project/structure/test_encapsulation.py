@@ -61,3 +61,11 @@ def test_record_functions_are_declared_in_their_own_header() -> None:
         violations += [f"{source.name}: {name}() is not declared in {header.name}" for name in defined - declared]
         violations += [f"{header.name}: {name}() is not defined in {source.name}" for name in declared - defined]
     assert not violations, "\n".join(sorted(violations))
+
+
+def test_framing_and_tracking_read_through_cursors() -> None:
+    """These layers see partial messages, in which a load without a bounds check reads past the captured bytes."""
+    sources = sorted(path for layer in ("stream", "history", "view/pdu") for path in (PLUGIN / layer).rglob("*.[ch]"))
+    assert sources
+    violations = [path.name for path in sources if re.search(r"kafka_load\d", path.read_text(encoding="utf-8"))]
+    assert not violations, "use kafka_read_*() or kafka_peek_*() instead"

@@ -1,15 +1,32 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The echo of a secret is masked even if the request that contains the secret is malformed."""
+"""A secret and its echo are masked even if the request that contains it is invalid, or has an unknown version."""
 
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.common.messages import array, compact, int16, int32, request, response, string
+from tests.common.cases import case
+from tests.common.marks import sweeps
+from tests.common.messages import (
+    api_versions_request,
+    api_versions_response,
+    array,
+    compact,
+    compact_array,
+    framed,
+    int16,
+    int32,
+    int64,
+    request,
+    response,
+    string,
+)
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.sasl import AUTHENTICATE, authenticate, authenticate_response, handshake
+from tests.common.tables import TABLES, z_option
 from tests.common.tshark import Tshark
-from tests.view.masking.scenarios import RAW, SECRET, enveloped
+from tests.view.masking.scenarios import RAW, SECRET, UNIT, enveloped, scram_credential
 
 SHORT = "hunter2"  # too short to be masked as a possible token
 PROOF = b"c=biws,r=abcdef,p="
@@ -52,3 +69,86 @@ def test_config(tshark: Tshark, scratch: Path, count: int, secret: str, is_forwa
     for side, message in enveloped(messages) if is_forwarded else messages:
         connection.send(side, message)
     assert_masked(tshark, scratch, connection, secret)
+
+
+@pytest.mark.parametrize("name", ["config-password", "newer-config-echo"])
+def test_cases(tshark: Tshark, name: str) -> None:
+    """A request without ResourceType has its password in the place of a name. An unknown version has it echoed."""
+    path = case(f"untrusted/{name}")
+    assert "ThisIs" not in tshark.read(path, ["-V"]).text
+    assert "ThisIsTheSecretPassword" in tshark.read(path, ["-V", "-o", "kafka.show_passwords:TRUE"]).text
+
+
+def test_echo_with_punctuation(tshark: Tshark, scratch: Path) -> None:
+    """No word of the password is long enough to be masked by itself."""
+    secret = "a1!b2#c3 d4%e5"
+    connection = Connection(Capture()).open()
+    connection.request(request(33, 0, 1, array([string("1") + array([string("ssl.key.password") + string(secret)])])))
+    connection.response(response(1, int32(0) + array([int16(40) + string(f"Invalid {secret}") + b"\4" + string("1")])))
+    assert_masked(tshark, scratch, connection, secret)
+
+
+def secret_exchanges() -> dict[str, tuple[bytes, bytes]]:
+    """Returns requests with one secret, each with a response that repeats it in every string."""
+    resource, name = b"\4" + string("1"), string("ssl.key.password")
+    echo = string(f"Invalid {SECRET}")
+    rejection = response(5, int32(0) + array([int16(40) + echo + b"\2" + string(SECRET)]))
+    flexible_config = compact("ssl.key.password") + b"\0" + compact(SECRET * 2) + b"\0"
+    flexible = compact_array([b"\4" + compact("1") + compact_array([flexible_config]) + b"\0"]) + b"\0\0"
+    flexible_result = int16(40) + compact(f"Invalid {SECRET}") + b"\2" + compact(SECRET) + b"\0"
+    topic = string("orders") + int32(1) + int16(1) + array([]) + array([name + string(SECRET)])
+    scram_result = compact(SECRET) + int16(93) + compact(f"Invalid {SECRET}") + b"\0"
+    return {
+        "alter": (request(33, 0, 5, array([resource + array([name + string(SECRET)])]) + b"\0"), rejection),
+        "incremental": (
+            request(44, 1, 5, flexible, tags=b"\0"),
+            response(5, int32(0) + compact_array([flexible_result]) + b"\0", tags=b"\0"),
+        ),
+        "create": (
+            request(19, 1, 5, array([topic]) + int32(1000) + b"\0"),
+            response(5, array([string(SECRET) + int16(40) + echo])),
+        ),
+        "scram": (scram_credential(), response(5, int32(0) + compact_array([scram_result]) + b"\0", tags=b"\0")),
+        "renew": (request(39, 1, 5, framed(RAW) + int64(1000)), response(5, int16(62) + int64(2) + int32(0))),
+        "plain": (
+            request(AUTHENTICATE, 2, 5, compact(b"\0alice\0" + RAW) + b"\0", tags=b"\0"),
+            response(5, int16(58) + compact(f"Invalid {SECRET}") + compact("") + int64(0) + b"\0", tags=b"\0"),
+        ),
+    }
+
+
+def mistakes_in(message: bytes) -> Iterator[bytes]:
+    """Yields a request with a newer version, and with each of several changes at each byte before its secret."""
+    data = message[4:]
+    yield framed(data[:2] + int16(50) + data[4:])
+    for at in range(8, data.index(RAW)):
+        for removed, added in (1, b""), (2, b""), (4, b""), (0, b"\0"), (0, b"\2"), (1, b"\x30"), (1, b"\0"):
+            yield framed(data[:at] + added + data[at + removed :])
+
+
+@pytest.mark.parametrize("is_forwarded", [False, True], ids=["direct", "forwarded"])
+@pytest.mark.parametrize("name", sweeps(secret_exchanges(), ["incremental"]))
+def test_each_mistake(tshark: Tshark, scratch: Path, name: str, is_forwarded: bool) -> None:
+    """No output has a part of the secret, unless the changed request is valid, so that nothing shows the mistake."""
+    original, answer = secret_exchanges()[name]
+
+    def write(requests: list[bytes]) -> Path:
+        capture = Capture()
+        for number, message in enumerate(requests):
+            connection = Connection(capture, client_port=30000 + number).open()
+            connection.request(api_versions_request(1))
+            connection.response(api_versions_response(1))
+            talk = [(CLIENT, message), (SERVER, answer)]
+            for side, payload in enveloped(talk) if is_forwarded else talk:
+                connection.send(side, payload)
+        return capture.write(scratch / "mistakes.pcap")
+
+    changed = list(mistakes_in(original))
+    is_marked = "tcp.dstport == 9092 && (_ws.expert.group == Malformed || kafka.unsupported_api_version)"
+    marked = tshark.fields(write(changed), ["tcp.stream"], ["-Y", is_marked])
+    assert len(marked) > len(changed) / 3
+    path = write([changed[int(row["tcp.stream"][0])] for row in marked])
+    tables = [word for table in TABLES for word in z_option(table)]
+    for options in ["-O", "kafka"], ["-2"], ["-q", *tables]:
+        result = tshark.read(path, options, check_stderr=False)
+        assert [line for line in (result.text + result.stderr).splitlines() if UNIT in line] == []

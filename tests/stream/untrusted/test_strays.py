@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One packet with wrong TCP numbers must not change what is reported about the rest of its connection."""
+
+import dataclasses
+import itertools
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from tests.common.cases import case
+from tests.common.marks import sweeps
+from tests.common.messages import api_versions_request, api_versions_response, produce_request, produce_response
+from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN, Capture, Connection
+from tests.common.records import Batch
+from tests.common.tables import pick, table_with_warnings
+
+SECOND = 10**9
+
+
+class Stray(NamedTuple):
+    side: str
+    kind: str
+    sequence_error: int
+    ack_error: int
+
+    def send(self, connection: Connection) -> None:
+        other = SERVER if self.side == CLIENT else CLIENT
+        sent = {
+            self.side: connection.sent[self.side] + self.sequence_error,
+            other: connection.sent[other] + self.ack_error,
+        }
+        impostor = dataclasses.replace(connection, sent=sent)
+        if self.kind == "data":
+            impostor.send(self.side, b"\xff" * 20)
+        else:
+            impostor.flags(self.side, {"ack": ACK, "fin": FIN | ACK, "rst": RST, "syn": SYN}[self.kind])
+
+
+def frozen_broker(stray: Stray | None, path: Path) -> Path:
+    """The broker answers nine requests, and then only its host acknowledges packets."""
+    connection = Connection(Capture()).open()
+    connection.request(api_versions_request(100))
+    connection.response(api_versions_response(100))
+    for i in range(9):
+        if i == 3 and stray:
+            stray.send(connection)
+        connection.request(produce_request(i, bytes(Batch())))
+        connection.response(produce_response(i, base_offset=i))
+    connection.request(produce_request(9, bytes(Batch())))
+    connection.flags(SERVER, ACK)
+    for _ in range(8):
+        connection.capture.time_ns += 5 * SECOND
+        connection.flags(CLIENT, ACK)
+        connection.flags(SERVER, ACK)
+    connection.flags(CLIENT, FIN | ACK)
+    return connection.capture.write(path)
+
+
+def test_stray_sequence() -> None:
+    """An empty ACK has a sequence number that is 2^30 too high."""
+    rows, warnings = table_with_warnings(case("untrusted/stray-sequence"), "findings")
+    expected, _ = table_with_warnings(case("untrusted/stray-sequence-control"), "findings")
+    assert [row["kind"] for row in rows] == ["broker-frozen"]
+    assert [pick(row, "title", "observed") for row in rows] == [pick(row, "title", "observed") for row in expected]
+    assert warnings == []
+
+
+DISTANCES = [2**30, 5000, 2**20, -(2**30), -5000]
+ERRORS = [pair for d in DISTANCES for pair in ((d, 0), (0, d), (d, d))]
+STRAYS = [
+    Stray(side, kind, *errors)
+    for errors, kind, side in itertools.product(ERRORS, ["ack", "data", "fin", "rst", "syn"], [SERVER, CLIENT])
+    if errors[0] != 0 or kind == "ack"
+]
+
+
+@pytest.mark.parametrize("stray", sweeps(STRAYS, 44), ids=lambda stray: "-".join(map(str, stray)))
+def test_stray_packet(scratch: Path, stray: Stray) -> None:
+    rows, warnings = table_with_warnings(frozen_broker(stray, scratch / "stray.pcap"), "findings")
+    assert [row["title"] for row in rows] == ["Broker 10.0.0.2:9092 was frozen for about 40.0 s"]
+    assert not any("missing from the capture" in warning for warning in warnings)
