@@ -45,7 +45,7 @@ void kafka_decoded_set_pdu(struct kafka_decoded *message, struct kafka_connectio
         info->body.message = NULL;
         return;
     }
-    if (!info->is_request && pdu->exchange != NULL && pdu->exchange->has_unknown_secrets) {
+    if (pdu->may_echo_secrets) {
         kafka_secrets_mask_text(message->pool, &info->body);
     }
 }

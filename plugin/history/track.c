@@ -299,6 +299,7 @@ static void track_context(const struct kafka_decoded *message)
     case KAFKA_API_CREATE_TOPICS:
     case KAFKA_API_ALTER_CONFIGS:
     case KAFKA_API_INCREMENTAL_ALTER_CONFIGS:
+    case KAFKA_API_ALTER_USER_SCRAM_CREDENTIALS:
         if (is_request) {
             track_secrets(message);
         }

@@ -158,6 +158,8 @@ static struct piece *copy_piece(struct piece original, int64_t end)
 
 static void free_piece(struct piece *piece)
 {
+    /* The joined bytes must not outlive the pieces that they repeat. */
+    g_clear_pointer(&piece->stream->joined, g_byte_array_unref);
     piece->stream->size -= piece->cost;
     piece->stream->pool->size -= piece->cost;
     list_remove(&piece->in_run);
@@ -178,16 +180,8 @@ static void give_up(struct kafka_stream *stream, int64_t start, int64_t end)
     kafka_ranges_add(&stream->discarded, stream->pool->scope, (struct kafka_tcp_span){start, end});
 }
 
-static void free_joined(struct kafka_stream *stream)
-{
-    if (stream->joined != NULL) {
-        g_byte_array_unref(g_steal_pointer(&stream->joined));
-    }
-}
-
 static void discard_piece(struct piece *piece)
 {
-    free_joined(piece->stream);
     if (!piece->is_decoded) {
         give_up(piece->stream, piece->start, piece->end);
     }
@@ -316,6 +310,9 @@ bool kafka_stream_find_pending(const struct kafka_stream *stream, struct kafka_f
         return false;
     }
     const struct piece *last = list_item(&run->pending, run->pending.previous);
+    if (last == NULL) {
+        return false;
+    }
     *pending = (struct kafka_fragment){last->at, (uint32_t)run->consumed, (uint32_t)(run->end - run->consumed)};
     return true;
 }
@@ -345,16 +342,14 @@ static bool is_joined_up_to(const struct kafka_stream_run *run, const struct pie
            stream->joined_start + stream->joined->len == last->start;
 }
 
-/* Sets stream->joined to the captured pending bytes. `last` is the last of their pieces. */
-static void join_pending(struct kafka_stream_run *run, const struct piece *last)
+/* Returns the captured pending bytes, which the caller frees. `last` is the last of their pieces. */
+static GByteArray *join_pending(struct kafka_stream_run *run, const struct piece *last)
 {
-    struct kafka_stream *stream = run->stream;
     const struct piece *first = last;
     const struct piece *piece;
 
     if (is_joined_up_to(run, last)) {
-        g_byte_array_append(stream->joined, last->bytes, (unsigned)captured_of(last));
-        return;
+        return g_byte_array_append(g_steal_pointer(&run->stream->joined), last->bytes, (unsigned)captured_of(last));
     }
     /* If a piece was discarded, framing resumes after it. */
     while ((piece = list_item(&run->pending, first->in_run.previous)) != NULL && piece->end == first->start) {
@@ -364,24 +359,23 @@ static void join_pending(struct kafka_stream_run *run, const struct piece *last)
     size_t captured = (size_t)(last->start - run->consumed) + captured_of(last);
     uint8_t *bytes = g_malloc(captured);
     copy_pending(run, bytes);
-    free_joined(stream);
-    stream->joined = g_byte_array_new_take(bytes, captured);
-    stream->joined_start = run->consumed;
+    return g_byte_array_new_take(bytes, captured);
 }
 
 /* Passes the pending bytes to the framer. `last` is the last of their pieces. */
 static void frame(struct kafka_stream_run *run, const struct piece *last, const struct framer *framer)
 {
     struct kafka_stream *stream = run->stream;
-
-    join_pending(run, last);
+    GByteArray *joined = join_pending(run, last);
+    int64_t start = run->consumed;
     struct kafka_stream_data data = {.run = run,
                                      .state = run->state,
-                                     .sequence = (uint32_t)run->consumed,
-                                     .length = (size_t)(run->end - run->consumed),
-                                     .captured = stream->joined->len,
-                                     .bytes = stream->joined->data,
+                                     .sequence = (uint32_t)start,
+                                     .length = (size_t)(run->end - start),
+                                     .captured = joined->len,
+                                     .bytes = joined->data,
                                      .is_final = is_final(last)};
+
     if (data.captured > 0) {
         framer->function(framer->context, &data);
     }
@@ -391,9 +385,13 @@ static void frame(struct kafka_stream_run *run, const struct piece *last, const 
     run->needed = run->consumed < run->end ? data.needed : 0;
     run->has_boundary = data.has_boundary;
     run->is_certain = data.is_certain;
-    /* Keep the bytes if the next segment will be appended to them, so that they are not copied again. */
-    if (run->consumed != stream->joined_start || run->needed > 0) {
-        free_joined(stream);
+    /* Keep the bytes if the framer wants them again with the next segment, so that they are not copied again. */
+    if (run->consumed == start && run->needed == 0) {
+        g_clear_pointer(&stream->joined, g_byte_array_unref);
+        stream->joined = joined;
+        stream->joined_start = start;
+    } else {
+        g_byte_array_unref(joined);
     }
 }
 
@@ -596,7 +594,6 @@ void kafka_stream_abandon(struct kafka_stream *stream, uint32_t sequence)
 
     if (run != NULL && run->end <= position_of(stream, sequence)) {
         consume(run, run->end, false);
-        free_joined(stream);
     }
 }
 
@@ -615,7 +612,6 @@ void kafka_stream_truncate(struct kafka_stream *stream, uint32_t sequence)
     struct kafka_stream_run *run;
 
     while ((run = list_item(&stream->runs, stream->runs.previous)) != NULL && run->start > end) {
-        free_joined(stream);
         free_pieces(&run->kept);
         free_pieces(&run->pending);
         remove_run(run);
@@ -659,9 +655,7 @@ struct kafka_stream_pool *kafka_stream_pool_new(wmem_allocator_t *scope, size_t 
 void kafka_stream_pool_clear(struct kafka_stream_pool *pool)
 {
     while (pool->size > 0) {
-        struct piece *piece = oldest_piece(pool);
-        free_joined(piece->stream);
-        free_piece(piece);
+        free_piece(oldest_piece(pool));
     }
 }
 

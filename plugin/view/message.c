@@ -444,16 +444,13 @@ static void show_number(struct tree_builder *builder, const struct kafka_leaf *l
     }
 }
 
-/* In a body that may be misread, a number up to this size is shown. It reveals at most two bytes of a secret. */
-#define MAX_HARMLESS_NUMBER UINT16_MAX
-
 /* Returns whether a value has too few significant bytes to be a secret. */
 static bool is_harmless(const struct kafka_leaf *leaf)
 {
     if (leaf->field->type == KAFKA_TYPE_FLOAT64) {
         return leaf->real == 0;
     }
-    return leaf->value.length == 0 && leaf->integer >= -MAX_HARMLESS_NUMBER && leaf->integer <= MAX_HARMLESS_NUMBER;
+    return leaf->value.length == 0 && kafka_is_harmless_number(leaf->integer);
 }
 
 /* Adds a secret value. `length` and `value` are the leaf's length and value, clamped to the captured bytes. */

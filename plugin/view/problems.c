@@ -33,7 +33,7 @@ static const char *find_mistake(struct kafka_show *show, size_t captured)
     return decoded->mistake != NULL ? decoded->mistake : "";
 }
 
-/* Data up to this size is a length, a count or stray bytes rather than a secret, and is not masked. */
+/* Data up to this size is a length, a count or stray bytes rather than a secret, unless the message has secrets. */
 #define MAX_UNMASKED_SIZE 4
 
 /* Adds an item for the offending bytes. Returns it, or the PDU's item if none could be added. */
@@ -47,7 +47,7 @@ static proto_item *add_problem_item(struct kafka_show *show, proto_tree *tree, c
     size_t length = end <= captured ? problem->length : captured - problem->offset;
     bool is_trailing = problem->kind == KAFKA_PROBLEM_TRAILING_BYTES || problem->kind == KAFKA_PROBLEM_TAG_EXCESS;
     int hf = is_trailing ? hf_kafka_undecoded : hf_kafka_problem;
-    if (length <= MAX_UNMASKED_SIZE) {
+    if (length <= MAX_UNMASKED_SIZE && !show->masks_values) {
         return proto_tree_add_item(tree, hf, show->tvb, (int)problem->offset, (int)length, ENC_NA);
     }
     return kafka_add_raw(show->pinfo, tree, hf, show->tvb, problem->offset, length);
@@ -87,7 +87,7 @@ static expert_field *expert_of(const struct kafka_problem *problem)
 void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured)
 {
     packet_info *pinfo = show->pinfo;
-    const struct kafka_clause description = kafka_describe_problem(problem, show->decoded.version);
+    const struct kafka_clause description = kafka_describe_problem(problem, show->decoded.version, show->masks_values);
     proto_item *item = add_problem_item(show, tree, problem, captured);
 
     if (problem->kind == KAFKA_PROBLEM_TRUNCATED) {

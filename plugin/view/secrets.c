@@ -60,7 +60,7 @@ struct search {
     uint8_t *copy; /* masked copy, created on the first match; `bytes` then points to it */
     size_t length;
     bool is_truncated;        /* the message continues beyond `length` */
-    bool has_unknown_secrets; /* see struct kafka_exchange */
+    bool has_unknown_secrets; /* any text of `invalid_request` may be a secret */
     struct kafka_name invalid_request;
     size_t start; /* start of the range being scanned: one value or the entire message */
     size_t end;
@@ -381,6 +381,13 @@ static bool is_truncated(tvbuff_t *tvb, size_t captured)
            (captured >= KAFKA_LENGTH_SIZE && captured - KAFKA_LENGTH_SIZE < tvb_get_ntohl(tvb, 0));
 }
 
+/* Returns whether the client's secret is somewhere in the stored part of a token. `authentication` may be NULL. */
+static bool has_malformed_token(const struct kafka_authentication *authentication)
+{
+    return authentication != NULL && authentication->secret != NULL && !authentication->is_secret_exact &&
+           authentication->family == KAFKA_SASL_PLAIN && authentication->secret_length <= KAFKA_MAX_INVALID_REQUEST;
+}
+
 tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const struct kafka_pdu *pdu,
                                     const struct kafka_assumption *assumption, bool to_broker)
 {
@@ -389,7 +396,7 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
     }
     const struct kafka_exchange_state *state = pdu->exchange != NULL ? pdu->exchange->state : NULL;
     const struct kafka_secrets *secrets = state != NULL ? state->secrets : NULL;
-    bool has_unknown_secrets = pdu->exchange != NULL && pdu->exchange->has_unknown_secrets;
+    bool has_unknown_secrets = pdu->may_echo_secrets;
     if (secrets == NULL && !has_unknown_secrets && !is_token_response(pdu, assumption)) {
         return tvb;
     }
@@ -402,8 +409,12 @@ tvbuff_t *kafka_mask_echoed_secrets(tvbuff_t *tvb, packet_info *pinfo, const str
                             .secrets = secrets,
                             .authentication = kafka_get_authentication(kafka_connection_get(pinfo), pdu)};
     search.original = search.bytes;
-    if (state != NULL) {
+    if (has_unknown_secrets && state != NULL) {
         search.invalid_request = state->invalid_request;
+    } else if (has_malformed_token(search.authentication)) {
+        search.has_unknown_secrets = true;
+        search.invalid_request =
+            (struct kafka_name){search.authentication->secret, search.authentication->secret_length};
     }
     scan_message(&search, pdu, assumption);
     if (search.copy == NULL) {

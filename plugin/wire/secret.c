@@ -76,9 +76,14 @@ static bool has_field(const struct kafka_struct *structure, bool (*matches)(cons
     return false;
 }
 
+bool kafka_has_credentials(const struct kafka_struct *structure)
+{
+    return has_field(structure, may_hold_credentials);
+}
+
 bool kafka_has_secrets(const struct kafka_struct *structure)
 {
-    return has_field(structure, may_hold_credentials) || has_field(structure, holds_records);
+    return kafka_has_credentials(structure) || has_field(structure, holds_records);
 }
 
 bool kafka_has_secret_fields(const struct kafka_struct *structure)
@@ -90,7 +95,7 @@ bool kafka_api_has_secrets(int16_t api_key)
 {
     const struct kafka_api *api = kafka_api_find(api_key);
 
-    return api != NULL && has_field(api->request->body, may_hold_credentials);
+    return api != NULL && kafka_has_credentials(api->request->body);
 }
 
 bool kafka_has_unknown_secrets(const struct kafka_cursor *request)

@@ -38,6 +38,17 @@ bool kafka_has_secrets(const struct kafka_struct *structure);
 /* Returns whether a struct has a field at any depth that satisfies kafka_may_be_secret(). */
 bool kafka_has_secret_fields(const struct kafka_struct *structure);
 
+/* Like kafka_has_secrets(), but records do not count. */
+bool kafka_has_credentials(const struct kafka_struct *structure);
+
+/* Where any value may be a secret, a number up to this size is still shown. It reveals at most two bytes. */
+#define KAFKA_MAX_HARMLESS_NUMBER UINT16_MAX
+
+static inline bool kafka_is_harmless_number(int64_t number)
+{
+    return number >= -KAFKA_MAX_HARMLESS_NUMBER && number <= KAFKA_MAX_HARMLESS_NUMBER;
+}
+
 /* Returns whether the requests of an API can carry passwords, tokens or configs. Records do not count. */
 bool kafka_api_has_secrets(int16_t api_key);
 

@@ -123,6 +123,7 @@ static struct kafka_overlong describe_overlong(const struct kafka_connection *co
         .kind = to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE,
         .to_broker = to_broker,
         .has_wrong_length = is_complete,
+        .may_echo_secrets = !to_broker && exchange != NULL && exchange->has_unknown_secrets,
     };
     overlong.violation = (struct kafka_violation){
         .kind = is_complete ? KAFKA_VIOLATION_LENGTH : KAFKA_VIOLATION_MALFORMED,

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "net/track/jumps.h"
 
+/* A sender that has lost data repeats it at once. It does not spread it over this many replies to new data. */
+#define MAX_REPAIR_TURNS 2
+
 /* What one of a segment's two numbers says about a flow. Positions are stream offsets. */
 struct claim {
     bool is_ack;   /* the number is the acknowledgment number, so the flow is the receiver's */
@@ -12,7 +15,7 @@ struct claim {
 /* Returns whether a claim that falls short of the jump cannot be explained by reordering or retransmission. */
 static bool contradicts(const struct kafka_tcp_jump *jump, const struct claim *claim, const nstime_t *now)
 {
-    if (jump->end - claim->end > KAFKA_TCP_MAX_IN_FLIGHT) {
+    if (jump->end - claim->end > KAFKA_TCP_MAX_IN_FLIGHT || jump->turns >= MAX_REPAIR_TURNS) {
         return true;
     }
     /* A side's acknowledgment numbers never decrease, nor do the sequence numbers of its segments without data. */
@@ -44,6 +47,10 @@ static void undo_jump(struct kafka_tcp_flow *flow)
         decoding->awaited = (struct kafka_tcp_span){0};
         decoding->awaited_frame = 0;
     }
+    flow->delivery.resent.count = jump->retransmissions;
+    if (flow->last_payload.frame == jump->at.frame) {
+        flow->last_payload = jump->last_payload;
+    }
     if (flow->fin.frame == jump->at.frame) {
         flow->fin = (struct kafka_frame_time){0};
         flow->tcp->is_end_published = false;
@@ -54,7 +61,13 @@ static void undo_jump(struct kafka_tcp_flow *flow)
 static void check_jump(struct kafka_tcp_flow *flow, const struct claim *claim, const nstime_t *now)
 {
     struct kafka_tcp_jump *jump = &flow->jump;
+    bool is_empty_jump = !jump->is_ack && !jump->has_payload;
+    bool is_reply = claim->end > claim->start && claim->order > jump->order;
 
+    if (is_empty_jump && is_reply) {
+        jump->turns++;
+        jump->order = claim->order;
+    }
     /* A keep-alive starts one byte early (RFC 9293, section 3.8.4). */
     if (claim->end >= jump->end - 1) {
         jump->at.frame = 0;
@@ -78,8 +91,11 @@ static void track_claim(struct kafka_tcp_flow *flow, const struct claim *claim, 
         flow->jump = (struct kafka_tcp_jump){
             .at = *now,
             .is_ack = claim->is_ack,
+            .has_payload = claim->end > claim->start,
             .end = claim->end,
             .order = claim->order,
+            .last_payload = flow->last_payload,
+            .retransmissions = flow->delivery.resent.count,
             .sent = flow->sent.end,
             .reached = flow->reached,
             .acknowledged = flow->acknowledged,

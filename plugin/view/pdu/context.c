@@ -11,6 +11,7 @@
 #include "history/exchange_state.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
+#include "host/label.h"
 #include "host/preferences.h"
 #include "host/value_items.h"
 #include "view/analysis/brokers.h"
@@ -155,22 +156,32 @@ static void show_corrected_mistake(struct kafka_pdu_view *view)
                             show->decoded.mistake + strlen(KAFKA_WOULD_PARSE));
 }
 
-/* Returns whether the body may have a secret in the place of any value. Call after setting show.has_failed. */
-static bool may_misread_secrets(const struct kafka_pdu_view *view)
+/* Returns whether to mask all values, because a secret may be in the place of any. Call after setting has_failed. */
+static bool should_mask_values(const struct kafka_pdu_view *view, const struct kafka_message *message)
 {
+    if (kafka_options().show_passwords) {
+        return false;
+    }
     if (view->show.is_request) {
         const struct kafka_cursor bytes = kafka_pdu_view_bytes(view);
         return kafka_has_unknown_secrets(&bytes);
     }
-    return view->show.has_failed && kafka_has_secret_fields(view->show.decoded.message->body);
+    return view->show.has_failed && kafka_has_secret_fields(message->body);
 }
 
 /* Ends the header, and shows the body that show.decoded describes. */
 static void show_values(struct kafka_pdu_view *view)
 {
-    view->show.masks_values = !kafka_options().show_passwords && may_misread_secrets(view);
+    struct kafka_show *show = &view->show;
+
     kafka_pdu_end_header(view);
-    kafka_show_body(&view->show, &view->cursor);
+    if (show->masks_values && kafka_tree_is_visible(show->tree)) {
+        proto_item *note = kafka_add_label(show->tree, show->tvb, 0, 0);
+        proto_item_set_text(note,
+                            "Values are masked, because any may be a secret. To see them, set kafka.show_passwords");
+        proto_item_set_generated(note);
+    }
+    kafka_show_body(show, &view->cursor);
 }
 
 static void show_assumed_body(struct kafka_pdu_view *view, const struct kafka_message *schema)
@@ -178,13 +189,14 @@ static void show_assumed_body(struct kafka_pdu_view *view, const struct kafka_me
     struct kafka_show *show = &view->show;
     const struct kafka_reading *reading = view->reading;
 
+    /* After a wrong header, the body is exactly what its version calls for. */
+    show->has_failed = reading->kind != KAFKA_READING_HEADER;
+    show->masks_values = should_mask_values(view, schema);
     show_corrected_mistake(view);
     show->decoded.message = reading->kind == KAFKA_READING_ENCODING ? &reading->layout : schema;
     show->decoded.version = reading->version;
     show->decoded.declared_version = view->version;
     show->decoded.start = view->cursor.offset;
-    /* After a wrong header, the body is exactly what its version calls for. */
-    show->has_failed = reading->kind != KAFKA_READING_HEADER;
     show_values(view);
     if (!show->has_failed && show->summary != NULL) {
         kafka_summary_add(show->summary, show->decoded.mistake);
@@ -220,6 +232,7 @@ void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message
     } else {
         view->show.has_failed = view->show.pdu->valid_size != 0;
     }
+    view->show.masks_values = should_mask_values(view, message);
     show_values(view);
 }
 

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "wire/secret.h"
+
 static const char *plural(int64_t count)
 {
     return count == 1 ? "" : "s";
@@ -29,12 +31,23 @@ static void append_remaining(struct kafka_clause *clause, size_t remaining)
     }
 }
 
-static void append_bad_length(struct kafka_clause *clause, const struct kafka_problem *problem)
+/* Appends a length or count, which may really be the first bytes of a secret. */
+static void append_declared(struct kafka_clause *clause, const struct kafka_problem *problem, bool may_be_secret)
+{
+    if (may_be_secret && !kafka_is_harmless_number(problem->declared)) {
+        kafka_clause_append(clause, "(masked): ");
+    } else {
+        kafka_clause_append(clause, "%" PRId64 ": ", problem->declared);
+    }
+}
+
+static void append_bad_length(struct kafka_clause *clause, const struct kafka_problem *problem, bool may_be_secret)
 {
     bool is_in_bounds = problem->declared > 0 && (uint64_t)problem->declared <= problem->remaining;
 
     append_field(clause, problem);
-    kafka_clause_append(clause, " has invalid length %" PRId64 ": ", problem->declared);
+    kafka_clause_append(clause, " has invalid length ");
+    append_declared(clause, problem, may_be_secret);
     if (is_in_bounds) {
         kafka_clause_append(clause, "Kafka limits strings to 32,767 bytes");
     } else {
@@ -42,7 +55,7 @@ static void append_bad_length(struct kafka_clause *clause, const struct kafka_pr
     }
 }
 
-struct kafka_clause kafka_describe_problem(const struct kafka_problem *problem, int16_t version)
+struct kafka_clause kafka_describe_problem(const struct kafka_problem *problem, int16_t version, bool may_be_secret)
 {
     struct kafka_clause clause = {""};
     int64_t length = (int64_t)problem->length;
@@ -63,11 +76,12 @@ struct kafka_clause kafka_describe_problem(const struct kafka_problem *problem, 
         kafka_clause_append(&clause, " is too long or too large");
         break;
     case KAFKA_PROBLEM_LENGTH:
-        append_bad_length(&clause, problem);
+        append_bad_length(&clause, problem, may_be_secret);
         break;
     case KAFKA_PROBLEM_COUNT:
         append_field(&clause, problem);
-        kafka_clause_append(&clause, " has invalid element count %" PRId64 ": ", problem->declared);
+        kafka_clause_append(&clause, " has invalid element count ");
+        append_declared(&clause, problem, may_be_secret);
         append_remaining(&clause, problem->remaining);
         break;
     case KAFKA_PROBLEM_NULL:
@@ -177,7 +191,8 @@ struct kafka_defect kafka_find_defect(const struct kafka_body *body)
     if (!search.has_problem) {
         return defect;
     }
-    defect.description = kafka_describe_problem(&search.problem, body->version);
+    defect.description =
+        kafka_describe_problem(&search.problem, body->version, kafka_has_credentials(body->message->body));
     if (has_only_trailing_bytes) {
         defect.kind = KAFKA_DEFECT_TRAILING_BYTES;
     } else {

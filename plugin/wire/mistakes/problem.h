@@ -6,8 +6,11 @@
 #include "wire/body.h"
 #include "wire/mistakes/mistake.h"
 
-/* Describes a problem in a body of the given version. For KAFKA_PROBLEM_TRUNCATED, it only names the field. */
-struct kafka_clause kafka_describe_problem(const struct kafka_problem *problem, int16_t version);
+/*
+ * Describes a problem in a body of the given version. For KAFKA_PROBLEM_TRUNCATED, it only names the field. With
+ * `may_be_secret`, a large length or count is masked.
+ */
+struct kafka_clause kafka_describe_problem(const struct kafka_problem *problem, int16_t version, bool may_be_secret);
 
 /* Describes a tag whose `misplaced` is set, in a body of the given version. */
 struct kafka_clause kafka_describe_misplaced_tag(const struct kafka_tag *tag, int16_t version);

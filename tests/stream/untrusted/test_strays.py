@@ -13,7 +13,7 @@ from tests.common.marks import sweeps
 from tests.common.messages import api_versions_request, api_versions_response, produce_request, produce_response
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN, Capture, Connection
 from tests.common.records import Batch
-from tests.common.tables import pick, table_with_warnings
+from tests.common.tables import measured, pick, table_with_warnings
 
 SECOND = 10**9
 
@@ -37,8 +37,18 @@ class Stray(NamedTuple):
             impostor.flags(self.side, {"ack": ACK, "fin": FIN | ACK, "rst": RST, "syn": SYN}[self.kind])
 
 
+def stall(connection: Connection) -> None:
+    """Only the broker's host answers, until the client gives up after 40 s."""
+    connection.flags(SERVER, ACK)
+    for _ in range(8):
+        connection.capture.time_ns += 5 * SECOND
+        connection.flags(CLIENT, ACK)
+        connection.flags(SERVER, ACK)
+    connection.flags(CLIENT, FIN | ACK)
+
+
 def frozen_broker(stray: Stray | None, path: Path) -> Path:
-    """The broker answers nine requests, and then only its host acknowledges packets."""
+    """The broker answers nine requests, and then freezes."""
     connection = Connection(Capture()).open()
     connection.request(api_versions_request(100))
     connection.response(api_versions_response(100))
@@ -48,12 +58,7 @@ def frozen_broker(stray: Stray | None, path: Path) -> Path:
         connection.request(produce_request(i, bytes(Batch())))
         connection.response(produce_response(i, base_offset=i))
     connection.request(produce_request(9, bytes(Batch())))
-    connection.flags(SERVER, ACK)
-    for _ in range(8):
-        connection.capture.time_ns += 5 * SECOND
-        connection.flags(CLIENT, ACK)
-        connection.flags(SERVER, ACK)
-    connection.flags(CLIENT, FIN | ACK)
+    stall(connection)
     return connection.capture.write(path)
 
 
@@ -80,3 +85,30 @@ def test_stray_packet(scratch: Path, stray: Stray) -> None:
     rows, warnings = table_with_warnings(frozen_broker(stray, scratch / "stray.pcap"), "findings")
     assert [row["title"] for row in rows] == ["Broker 10.0.0.2:9092 was frozen for about 40.0 s"]
     assert not any("missing from the capture" in warning for warning in warnings)
+
+
+@pytest.mark.parametrize("side", [CLIENT, SERVER])
+def test_busy_connection(scratch: Path, side: str) -> None:
+    """Every packet has data, so each could be a retransmission of what the stray packet claims was sent."""
+    connection = Connection(Capture()).open()
+    for i in range(100):
+        if i == 3:
+            Stray(side, "ack", 50000, 0).send(connection)
+        connection.capture.time_ns += SECOND // 5
+        connection.request(produce_request(i, bytes(Batch())))
+        connection.response(produce_response(i, base_offset=i))
+    path = connection.capture.write(scratch / "busy.pcap")
+    assert table_with_warnings(path, "findings") == ([], [])
+    assert "0 retransmissions" in measured(path)["path"]
+
+
+def test_data_during_stall(scratch: Path) -> None:
+    """Stray bytes from the broker's side are not the start of its response."""
+    connection = Connection(Capture()).open()
+    connection.request(api_versions_request(100))
+    connection.response(api_versions_response(100))
+    connection.request(produce_request(9, bytes(Batch())))
+    Stray(SERVER, "data", 50000, 0).send(connection)
+    stall(connection)
+    rows, _ = table_with_warnings(connection.capture.write(scratch / "stall.pcap"), "findings")
+    assert [row["kind"] for row in rows] == ["broker-frozen"]

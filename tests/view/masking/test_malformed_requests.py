@@ -88,6 +88,48 @@ def test_echo_with_punctuation(tshark: Tshark, scratch: Path) -> None:
     assert_masked(tshark, scratch, connection, secret)
 
 
+@pytest.mark.parametrize(
+    "token", [f"alice\0{SHORT}", f"alice:{SHORT}", f"\0alice\0{SHORT}\0"], ids=["one", "no", "three"]
+)
+def test_token_with_wrong_separators(tshark: Tshark, scratch: Path, token: str) -> None:
+    connection = Connection(Capture()).open()
+    handshake(connection, "PLAIN")
+    connection.request(request(AUTHENTICATE, 2, 3, compact(token) + b"\0", tags=b"\0"))
+    connection.response(authenticate_response(b"", 58, f"Invalid {SHORT}", correlation_id=3))
+    assert_masked(tshark, scratch, connection, SHORT)
+
+
+def test_request_without_length(tshark: Tshark, scratch: Path) -> None:
+    """The request is not framed, so the API of its response is only assumed."""
+    message, answer = secret_exchanges()["create"]
+    connection = Connection(Capture()).open()
+    connection.request(api_versions_request(1))
+    connection.response(api_versions_response(1))
+    connection.request(message[4:])
+    connection.response(answer)
+    assert UNIT not in tshark.read(connection.capture.write(scratch / "echo.pcap"), ["-O", "kafka"]).text
+
+
+def test_valid_scram_credential(tshark: Tshark, scratch: Path) -> None:
+    connection = Connection(Capture()).open()
+    for side, message in zip((CLIENT, SERVER), secret_exchanges()["scram"], strict=True):
+        connection.send(side, message)
+    assert_masked(tshark, scratch, connection, SECRET)
+
+
+@pytest.mark.parametrize("body", [RAW, int32(36) + RAW], ids=["as-length", "as-trailing-bytes"])
+def test_four_bytes_of_secret(tshark: Tshark, scratch: Path, body: bytes) -> None:
+    """Neither the offending bytes nor their value as a number are shown."""
+    connection = Connection(Capture()).open()
+    handshake(connection, "PLAIN")
+    connection.request(request(AUTHENTICATE, 1, 3, body))
+    path = connection.capture.write(scratch / "four.pcap")
+    text = tshark.read(path, ["-O", "kafka", "-z", "kafka,findings"], check_stderr=False).text
+    assert UNIT.encode().hex() not in text
+    assert str(int.from_bytes(UNIT.encode())) not in text
+    assert "To see them, set kafka.show_passwords" in text
+
+
 def secret_exchanges() -> dict[str, tuple[bytes, bytes]]:
     """Returns requests with one secret, each with a response that repeats it in every string."""
     resource, name = b"\4" + string("1"), string("ssl.key.password")
