@@ -71,6 +71,8 @@ const struct kafka_assumption *kafka_infer_response(struct kafka_history *histor
         kafka_trials_begin(&connection->trials);
         if (kafka_trials_allow(&connection->trials)) {
             assumption->count = kafka_guess_response(bytes, assumption->guesses, KAFKA_MAX_GUESSES);
+            /* In a capture of one direction, a segment may have hundreds of valid responses without requests. */
+            kafka_trials_refund(&connection->trials);
         }
         (void)kafka_connection_end_trials(connection, pdu->frame);
         if (assumption->count <= KAFKA_MAX_GUESSES) {

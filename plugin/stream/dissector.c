@@ -31,8 +31,7 @@
 #include "view/pdu/pdu.h"
 #include "view/pdu/request_start.h"
 
-/* Reports if the connection's budget has refused a trial for this frame, even if it has no room for other expert infos.
- */
+/* Adds the expert info if a trial was refused in this frame. The limit on expert infos does not apply. */
 static void show_trial_limit(const struct kafka_call *call)
 {
     if (kafka_connection_is_untried(call->connection, call->pinfo->num)) {

@@ -68,6 +68,8 @@ struct search {
     const struct kafka_authentication *authentication; /* used if `secrets` is NULL; may be NULL */
     uint64_t *ngrams;                                  /* sorted 8-byte substrings of the secrets; built on first use */
     size_t ngram_count;
+    uint64_t *fragments; /* sorted substrings of `invalid_request`; built on first use */
+    size_t fragment_count;
 };
 
 static void mask(struct search *search, size_t start, size_t end)
@@ -88,43 +90,6 @@ static void mask_long_words(struct search *search)
             mask(search, start, end);
         }
         start = end + 1;
-    }
-}
-
-/* Returns whether the request contains the bytes at `start`. True if the request is not available. */
-static bool may_be_in_request(const struct search *search, const uint8_t *start, size_t length)
-{
-    const struct kafka_name *request = &search->invalid_request;
-
-    return request->length == 0 || ws_memmem(request->bytes, request->length, start, length) != NULL;
-}
-
-static void mask_words_of_request(struct search *search)
-{
-    for (size_t start = search->start; start < search->end;) {
-        size_t end = skip_token(search->original, start, search->end);
-        /* A period may end the broker's sentence. */
-        size_t length = end > start && search->original[end - 1] == '.' ? end - start - 1 : end - start;
-        if (length >= MIN_SECRET_LENGTH && may_be_in_request(search, search->original + start, length)) {
-            mask(search, start, end);
-        }
-        start = end + 1;
-    }
-}
-
-/* A password with punctuation or spaces is not one word, so text of this length is compared wherever it starts. */
-#define MIN_FRAGMENT_LENGTH 5
-
-static void mask_fragments_of_request(struct search *search)
-{
-    size_t text_length = 0; /* printable bytes that end at `end` */
-
-    for (size_t end = search->start + 1; end <= search->end; end++) {
-        text_length = search->original[end - 1] >= ' ' ? text_length + 1 : 0;
-        if (text_length >= MIN_FRAGMENT_LENGTH &&
-            may_be_in_request(search, search->original + end - MIN_FRAGMENT_LENGTH, MIN_FRAGMENT_LENGTH)) {
-            mask(search, end - MIN_FRAGMENT_LENGTH, end);
-        }
     }
 }
 
@@ -252,6 +217,46 @@ static void mask_substrings(struct search *search)
     }
 }
 
+/* Any part of an invalid request may be a secret, so text is masked if this many bytes of it also occur there. */
+#define FRAGMENT_SIZE sizeof(uint32_t)
+
+static void build_fragment_index(struct search *search)
+{
+    const struct kafka_name *request = &search->invalid_request;
+
+    search->fragments = wmem_alloc_array(search->pinfo->pool, uint64_t, request->length);
+    for (size_t i = 0; i + FRAGMENT_SIZE <= request->length; i++) {
+        search->fragments[search->fragment_count++] = kafka_load32(request->bytes + i);
+    }
+    qsort(search->fragments, search->fragment_count, sizeof *search->fragments, compare_ngrams);
+}
+
+/* Returns whether the request contains the fragment at `offset`. True if the request is not available. */
+static bool may_be_in_request(struct search *search, size_t offset)
+{
+    uint64_t fragment = kafka_load32(search->original + offset);
+
+    if (search->invalid_request.length == 0) {
+        return true;
+    }
+    if (search->fragments == NULL) {
+        build_fragment_index(search);
+    }
+    return bsearch(&fragment, search->fragments, search->fragment_count, sizeof fragment, compare_ngrams) != NULL;
+}
+
+static void mask_fragments_of_request(struct search *search)
+{
+    size_t text_length = 0; /* printable bytes that end at `end` */
+
+    for (size_t end = search->start + 1; end <= search->end; end++) {
+        text_length = search->original[end - 1] >= ' ' ? text_length + 1 : 0;
+        if (text_length >= FRAGMENT_SIZE && may_be_in_request(search, end - FRAGMENT_SIZE)) {
+            mask(search, end - FRAGMENT_SIZE, end);
+        }
+    }
+}
+
 static void mask_request_secrets(struct search *search, const struct kafka_secrets *secrets)
 {
     if (secrets->has_more) {
@@ -311,7 +316,6 @@ static void scan_range(struct search *search, size_t start, size_t end)
     }
     mask_substrings(search);
     if (search->has_unknown_secrets) {
-        mask_words_of_request(search);
         mask_fragments_of_request(search);
     }
 }

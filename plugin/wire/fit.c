@@ -6,20 +6,29 @@
 #include "wire/text/kind.h"
 #include "wire/walk.h"
 
-/*
- * The allowances, in bytes examined. That for a segment that can hold a message covers trying every schema, or every
- * common mistake, on a small one. Valid traffic needs a fraction of them, even if most of its packets are missing.
- */
-#define INITIAL_ALLOWANCE     (INT64_C(256) * 1024)
-#define ALLOWANCE_PER_SEGMENT 8192
-#define ALLOWANCE_PER_BYTE    64
+/* The allowances, in bytes examined. */
+#define INITIAL_ALLOWANCE  (INT64_C(256) * 1024)
+#define ALLOWANCE_PER_BYTE 64
+
+/* Enough to try every schema, or every common mistake, on one small message. */
+#define MESSAGE_ALLOWANCE 8192
+
+/* A segment of this size earns a whole MESSAGE_ALLOWANCE, and a smaller one earns a share. */
+#define SMALL_MESSAGE_SIZE 16
 
 void kafka_trials_earn(struct kafka_trial_budget *budget, size_t captured)
 {
+    size_t share = captured < SMALL_MESSAGE_SIZE ? captured : SMALL_MESSAGE_SIZE;
+
     budget->balance += ALLOWANCE_PER_BYTE * (int64_t)captured;
-    if (captured >= KAFKA_LENGTH_SIZE + KAFKA_RESPONSE_FIXED_SIZE) {
-        budget->balance += ALLOWANCE_PER_SEGMENT;
-    }
+    budget->balance += MESSAGE_ALLOWANCE / SMALL_MESSAGE_SIZE * (int64_t)share;
+}
+
+void kafka_trials_refund(struct kafka_trial_budget *budget)
+{
+    uint64_t cost = kafka_bytes_examined - budget->mark;
+
+    budget->mark += cost < MESSAGE_ALLOWANCE ? cost : MESSAGE_ALLOWANCE;
 }
 
 void kafka_trials_begin(struct kafka_trial_budget *budget)

@@ -28,6 +28,9 @@ struct kafka_trial_budget {
 /* Adds the allowance for a segment with `captured` bytes of payload. */
 void kafka_trials_earn(struct kafka_trial_budget *budget, size_t captured);
 
+/* Waives the cost of the latest trial, up to that of identifying a small message. Call at most once for a message. */
+void kafka_trials_refund(struct kafka_trial_budget *budget);
+
 /* Starts to count. Calls must not be nested. */
 void kafka_trials_begin(struct kafka_trial_budget *budget);
 

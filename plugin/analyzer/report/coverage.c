@@ -482,7 +482,7 @@ void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent e
         warn_about_omission(warnings, scope, &coverage, kind);
     }
     KAFKA_WARN(warnings, "trial-limit",
-               "{count} frame{|s} {was|were} not fully analyzed because the connection has too much invalid data",
+               "{count} frame{|s} {was|were} not fully analyzed because the limit on trial parsing was reached",
                "inspect with {option}", .option = "-Y kafka.trial_limit", .count = coverage.untried_frames,
                .unit = "frames");
     KAFKA_WARN(warnings, "rechecked-messages",

@@ -2,7 +2,7 @@
 #include "net/track/jumps.h"
 
 /* A sender that has lost data repeats it at once. It does not spread it over this many replies to new data. */
-#define MAX_REPAIR_TURNS 2
+#define MAX_REPLIES 2
 
 /* What one of a segment's two numbers says about a flow. Positions are stream offsets. */
 struct claim {
@@ -15,13 +15,12 @@ struct claim {
 /* Returns whether a claim that falls short of the jump cannot be explained by reordering or retransmission. */
 static bool contradicts(const struct kafka_tcp_jump *jump, const struct claim *claim, const nstime_t *now)
 {
-    if (jump->end - claim->end > KAFKA_TCP_MAX_IN_FLIGHT || jump->turns >= MAX_REPAIR_TURNS) {
-        return true;
-    }
+    bool is_sent_later = claim->order > jump->order || kafka_time_between(&jump->at.time, now) >= KAFKA_TCP_MAX_TRANSIT;
+    bool exceeds_window = jump->end - claim->end > KAFKA_TCP_MAX_IN_FLIGHT;
     /* A side's acknowledgment numbers never decrease, nor do the sequence numbers of its segments without data. */
     bool is_same_series = claim->is_ack == jump->is_ack && claim->start == claim->end;
-    bool is_sent_later = claim->order > jump->order || kafka_time_between(&jump->at.time, now) >= KAFKA_TCP_MAX_TRANSIT;
-    return is_same_series && is_sent_later;
+
+    return is_sent_later && (exceeds_window || is_same_series);
 }
 
 /* Returns the flow to what the other packets have shown. */
@@ -48,6 +47,9 @@ static void undo_jump(struct kafka_tcp_flow *flow)
         decoding->awaited_frame = 0;
     }
     flow->delivery.resent.count = jump->retransmissions;
+    if (flow->delivery.delays != NULL) {
+        flow->delivery.delays[KAFKA_TCP_DELAY_LOSS] = jump->losses;
+    }
     if (flow->last_payload.frame == jump->at.frame) {
         flow->last_payload = jump->last_payload;
     }
@@ -62,16 +64,16 @@ static void check_jump(struct kafka_tcp_flow *flow, const struct claim *claim, c
 {
     struct kafka_tcp_jump *jump = &flow->jump;
     bool is_empty_jump = !jump->is_ack && !jump->has_payload;
-    bool is_reply = claim->end > claim->start && claim->order > jump->order;
+    bool is_reply = claim->end > claim->start && claim->order > jump->replied;
 
     if (is_empty_jump && is_reply) {
-        jump->turns++;
-        jump->order = claim->order;
+        jump->replies++;
+        jump->replied = claim->order;
     }
     /* A keep-alive starts one byte early (RFC 9293, section 3.8.4). */
     if (claim->end >= jump->end - 1) {
         jump->at.frame = 0;
-    } else if (contradicts(jump, claim, now)) {
+    } else if (jump->replies >= MAX_REPLIES || contradicts(jump, claim, now)) {
         undo_jump(flow);
         jump->at.frame = 0;
     } else {
@@ -94,12 +96,16 @@ static void track_claim(struct kafka_tcp_flow *flow, const struct claim *claim, 
             .has_payload = claim->end > claim->start,
             .end = claim->end,
             .order = claim->order,
+            .replied = claim->order,
             .last_payload = flow->last_payload,
             .retransmissions = flow->delivery.resent.count,
             .sent = flow->sent.end,
             .reached = flow->reached,
             .acknowledged = flow->acknowledged,
         };
+        if (flow->delivery.delays != NULL) {
+            flow->jump.losses = flow->delivery.delays[KAFKA_TCP_DELAY_LOSS];
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 /*
  * Follows the sequence and acknowledgment numbers of each flow (one direction of a connection), and passes what they
  * show to the other trackers. It also infers:
- * - An ignored RST: both sides still send KAFKA_TCP_MAX_TRANSIT after it. An ignored FIN: data continues there.
+ * - An ignored RST: both sides still send packets at least KAFKA_TCP_MAX_TRANSIT later.
+ * - An ignored FIN: it precedes data that the flow has already sent, or data continues at its position.
  * - The client: the side that sends the SYN. Otherwise content.h finds it.
  */
 #include "net/track/track.h"
@@ -185,7 +186,9 @@ static void track_sequence(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
     }
     extend(flow, flow->segment_end);
     flow->reached = MIN(MAX(flow->reached, flow->segment_end), flow->sent.end);
-    if ((segment->flags & KAFKA_TCP_FIN) != 0) {
+    /* A packet that follows the FIN has a number one higher, and may have been captured first. */
+    bool is_at_end = flow->segment_end >= flow->reached - 1;
+    if ((segment->flags & KAFKA_TCP_FIN) != 0 && is_at_end) {
         if (flow->fin.frame != 0) {
             kafka_delivery_track_loss(flow, segment, (struct kafka_tcp_span){flow->segment_end, flow->segment_end + 1});
         } else if (kafka_ranges_next_gap(&flow->captured, flow->segment_end) == flow->segment_end &&

@@ -119,7 +119,7 @@ void kafka_expert_register(int proto)
          {"kafka.continuation.expert", PI_REASSEMBLE, PI_NOTE, "Continuation of an earlier message", EXPFILL}},
         {&ei_kafka_items_omitted, {"kafka.items_omitted", PI_UNDECODED, PI_NOTE, "Fields omitted", EXPFILL}},
         {&ei_kafka_trial_limit,
-         {"kafka.trial_limit", PI_UNDECODED, PI_WARN, "Not fully analyzed: the connection has too much invalid data",
+         {"kafka.trial_limit", PI_UNDECODED, PI_WARN, "Not fully analyzed: the limit on trial parsing was reached",
           EXPFILL}},
         {&ei_kafka_records_omitted, {"kafka.records_omitted", PI_UNDECODED, PI_NOTE, "Records omitted", EXPFILL}},
         {&ei_kafka_experts_omitted,

@@ -68,8 +68,7 @@ uint32_t kafka_parser_max_records(uint32_t max_items, size_t captured);
 /* Like kafka_record_set_find_batch(), charging the packet's budget. */
 bool kafka_parser_find_batch(struct kafka_read_budget *budget, struct kafka_cursor *cursor, size_t end);
 
-/* Returns whether the packet's budget for searches has run out, so an entry that seems partial may hide valid batches.
- */
+/* Returns whether the packet's searches have reached their limit, so a partial entry may hide valid batches. */
 static inline bool kafka_parser_has_stopped_searching(const struct kafka_read_budget *budget)
 {
     return budget->searched == KAFKA_FIND_MAX_BYTES;

@@ -12,12 +12,14 @@ from tests.common.marks import PASSES
 from tests.common.messages import (
     api_versions_request,
     api_versions_response,
+    int16,
     int32,
     metadata_request,
     metadata_response,
     produce_request,
     produce_response,
     request,
+    response,
     string,
 )
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
@@ -90,6 +92,33 @@ def test_trials_resume(tshark: Tshark, scratch: Path, passes: tuple[str, ...]) -
     dissection = dissect(tshark, connection.capture, scratch, passes)
     assert dissection.correlation_ids == [0, 0, *[5] * 2000, 6, 6]
     assert [expert.frame for expert in dissection.experts if expert.name == "kafka.trial_limit"] == [crafted]
+
+
+def assert_all_decoded(tshark: Tshark, path: Path, count: int) -> None:
+    rows = tshark.fields(path, ["kafka.correlation_id", "kafka.trial_limit"])
+    assert sum(len(row["kafka.correlation_id"]) for row in rows) == count
+    assert not any(row["kafka.trial_limit"] for row in rows)
+
+
+@pytest.mark.parametrize("per_segment", [1, 20])
+def test_valid_responses_are_within_budget(tshark: Tshark, scratch: Path, per_segment: int) -> None:
+    """Only the broker's direction is captured, so every schema is tried on each small response."""
+    connection = Connection(Capture())
+    responses = [response(i, int32(0) + int16(0) + int32(9) + b"\1\0", tags=b"\0") for i in range(1, 2003)]
+    connection.response(responses[0])
+    connection.response(responses[1])
+    connection.response(b"".join(responses[2:]), per_segment * len(responses[0]))
+    assert_all_decoded(tshark, connection.capture.write(scratch / "responses.pcap"), len(responses))
+
+
+@pytest.mark.parametrize("segment_size", [1, 7])
+def test_tiny_segments_are_within_budget(tshark: Tshark, scratch: Path, segment_size: int) -> None:
+    """Without a client ID, any segment may disprove an incomplete request."""
+    connection = Connection(Capture()).open()
+    for i in range(3):
+        connection.request(metadata_request(i, ["orders"] * 500, client_id=None), segment_size)
+        connection.response(metadata_response(i, ["orders"]))
+    assert_all_decoded(tshark, connection.capture.write(scratch / "tiny.pcap"), 6)
 
 
 @pytest.mark.parametrize(

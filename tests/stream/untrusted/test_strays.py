@@ -9,11 +9,13 @@ from typing import NamedTuple
 import pytest
 
 from tests.common.cases import case
+from tests.common.dissection import dissect
 from tests.common.marks import sweeps
 from tests.common.messages import api_versions_request, api_versions_response, produce_request, produce_response
 from tests.common.pcap_writer import ACK, CLIENT, FIN, RST, SERVER, SYN, Capture, Connection
 from tests.common.records import Batch
 from tests.common.tables import measured, pick, table_with_warnings
+from tests.common.tshark import Tshark
 
 SECOND = 10**9
 
@@ -87,28 +89,44 @@ def test_stray_packet(scratch: Path, stray: Stray) -> None:
     assert not any("missing from the capture" in warning for warning in warnings)
 
 
+@pytest.mark.parametrize("kind", ["ack", "fin"])
 @pytest.mark.parametrize("side", [CLIENT, SERVER])
-def test_busy_connection(scratch: Path, side: str) -> None:
+def test_busy_connection(scratch: Path, side: str, kind: str) -> None:
     """Every packet has data, so each could be a retransmission of what the stray packet claims was sent."""
     connection = Connection(Capture()).open()
     for i in range(100):
         if i == 3:
-            Stray(side, "ack", 50000, 0).send(connection)
+            Stray(side, kind, 50000, 0).send(connection)
         connection.capture.time_ns += SECOND // 5
         connection.request(produce_request(i, bytes(Batch())))
         connection.response(produce_response(i, base_offset=i))
     path = connection.capture.write(scratch / "busy.pcap")
     assert table_with_warnings(path, "findings") == ([], [])
-    assert "0 retransmissions" in measured(path)["path"]
+    assert measured(path)["path"].endswith("; 0 retransmissions")
+    assert "closed" not in measured(path)["connections"]
 
 
-def test_data_during_stall(scratch: Path) -> None:
-    """Stray bytes from the broker's side are not the start of its response."""
+@pytest.mark.parametrize(
+    "stray", [Stray(SERVER, "data", 50000, 0), Stray(SERVER, "fin", -5000, 0)], ids=["data", "fin"]
+)
+def test_during_stall(scratch: Path, stray: Stray) -> None:
+    """A stray packet from the broker's side is neither the start of its response nor the end of the connection."""
     connection = Connection(Capture()).open()
     connection.request(api_versions_request(100))
     connection.response(api_versions_response(100))
     connection.request(produce_request(9, bytes(Batch())))
-    Stray(SERVER, "data", 50000, 0).send(connection)
+    stray.send(connection)
     stall(connection)
     rows, _ = table_with_warnings(connection.capture.write(scratch / "stall.pcap"), "findings")
     assert [row["kind"] for row in rows] == ["broker-frozen"]
+
+
+def test_late_segment_after_real_loss(tshark: Tshark, scratch: Path) -> None:
+    """A segment from before a gap of 20 MiB does not contradict the one after it, because it was sent earlier."""
+    connection = Connection(Capture()).open()
+    early, late = produce_request(1, bytes(Batch())), produce_request(2, bytes(Batch()))
+    connection.skip(CLIENT, 20 << 20)
+    connection.request(late[:50])
+    connection.segment(CLIENT, 0, early)
+    connection.request(late[50:])
+    assert dissect(tshark, connection.capture, scratch).correlation_ids[-2:] == [1, 2]

@@ -79,9 +79,9 @@ def test_cases(tshark: Tshark, name: str) -> None:
     assert "ThisIsTheSecretPassword" in tshark.read(path, ["-V", "-o", "kafka.show_passwords:TRUE"]).text
 
 
-def test_echo_with_punctuation(tshark: Tshark, scratch: Path) -> None:
+@pytest.mark.parametrize("secret", ["a1!b2#c3 d4%e5", "p!4$"])
+def test_echo_with_punctuation(tshark: Tshark, scratch: Path, secret: str) -> None:
     """No word of the password is long enough to be masked by itself."""
-    secret = "a1!b2#c3 d4%e5"
     connection = Connection(Capture()).open()
     connection.request(request(33, 0, 1, array([string("1") + array([string("ssl.key.password") + string(secret)])])))
     connection.response(response(1, int32(0) + array([int16(40) + string(f"Invalid {secret}") + b"\4" + string("1")])))
@@ -108,6 +108,16 @@ def test_request_without_length(tshark: Tshark, scratch: Path) -> None:
     connection.request(message[4:])
     connection.response(answer)
     assert UNIT not in tshark.read(connection.capture.write(scratch / "echo.pcap"), ["-O", "kafka"]).text
+
+
+def test_token_as_client_id(tshark: Tshark, scratch: Path) -> None:
+    """The header has no client ID, and the token has an int16 length, so it looks like one."""
+    connection = Connection(Capture()).open()
+    handshake(connection, "OAUTHBEARER")
+    connection.request(request(AUTHENTICATE, 1, 3, b"", client_id=f"n,,auth=Bearer {SECRET}"))
+    path = connection.capture.write(scratch / "token.pcap")
+    tables = [word for table in TABLES for word in z_option(table)]
+    assert UNIT not in tshark.read(path, ["-O", "kafka", *tables], check_stderr=False).text
 
 
 def test_valid_scram_credential(tshark: Tshark, scratch: Path) -> None:
