@@ -37,6 +37,12 @@ void kafka_trials_begin(struct kafka_trial_budget *budget);
 /* Deducts the cost of the trials so far. */
 void kafka_trials_settle(struct kafka_trial_budget *budget);
 
+/* Returns whether only the initial allowance is left, so trials that can wait should. */
+static inline bool kafka_trials_are_low(const struct kafka_trial_budget *budget)
+{
+    return budget->balance < 0;
+}
+
 /* Deducts the cost of the trials so far, and returns whether another one may start. */
 bool kafka_trials_allow(struct kafka_trial_budget *budget);
 

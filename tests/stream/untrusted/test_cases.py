@@ -70,7 +70,6 @@ def test_other_request_at_same_position(tshark: Tshark, scratch: Path, whole: by
     assert dissection.packets[-1].named("kafka.request_frame")[0].show == str(request_frame)
 
 
-@pytest.mark.slow
 def test_quadratic_framing(tshark: Tshark) -> None:
     """Each of 38,461 small requests has an array count that reaches into the following ones."""
     path = case("untrusted/quadratic-framing")

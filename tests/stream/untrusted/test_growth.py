@@ -14,7 +14,16 @@ import pytest
 
 from tests.common.cases import CASES, case
 from tests.common.marks import sweeps
-from tests.common.messages import api_versions_request, api_versions_response, int32, metadata_request, produce_request
+from tests.common.messages import (
+    api_versions_request,
+    api_versions_response,
+    array,
+    int32,
+    metadata_request,
+    produce_request,
+    request,
+    string,
+)
 from tests.common.pcap_reader import segments
 from tests.common.pcap_writer import ACK, CLIENT, SERVER, Capture, Connection, split_payload
 from tests.common.records import Batch, Record
@@ -23,7 +32,9 @@ from tests.common.work_counters import count_cost
 
 FACTOR = 4
 TOLERANCE = 1.5  # Quadratic growth would exceed proportional growth by FACTOR.
-STEP = 100  # Bytes examined for each byte, up to which a result may be a single step, such as a buffer that fills up.
+# A larger input may reach another state, such as a full buffer, and cost more for each byte. The budget for trials
+# still limits that, to this many bytes examined for each byte that is sent in a segment of its own.
+MAX_PER_BYTE = 600
 MAX_MESSAGE = 1000  # A longer message is cut off, which leaves it incomplete.
 SECOND = 10**9
 
@@ -55,15 +66,15 @@ def fault_of(name: str) -> Fault:
 def send(connection: Connection, side: str, payload: bytes, size: int, pause: int = 0) -> None:
     """Acknowledges each segment, because Wireshark's TCP dissector rescans the unacknowledged ones."""
     for part in split_payload(payload, size):
-        connection.capture.time_ns += pause
         connection.send(side, part, size)
+        connection.capture.time_ns += pause
         connection.flags(SERVER if side == CLIENT else CLIENT, ACK)
 
 
-def send_copies(connection: Connection, fault: Fault, total: int, segment_size: int, pause: int = 0) -> None:
+def send_copies(connection: Connection, fault: Fault, total: int, segment_size: int) -> None:
     count = total // len(fault.message)
     send(connection, CLIENT, fault.request * count, 60000)
-    send(connection, fault.side, fault.message * count, segment_size, pause)
+    send(connection, fault.side, fault.message * count, segment_size)
 
 
 def repeated(connection: Connection, fault: Fault, scale: int) -> None:
@@ -78,12 +89,13 @@ def buffered(connection: Connection, fault: Fault, scale: int) -> None:
     """A length that is too large makes framing buffer all copies, and see them at once."""
     total = 30000 * scale
     if fault.side == CLIENT:
-        start = produce_request(1, bytes(Batch([Record(value=bytes(2000))])))
+        first, second = produce_request(1, bytes(Batch([Record(value=bytes(2000))]))), api_versions_request(2)
     else:
-        connection.request(api_versions_request(1))
-        start = api_versions_response(1, keys=[(18, 0, 4)] * 300)
-    excess = total // len(fault.message) * len(fault.message)
-    connection.send(fault.side, int32(len(start) - 4 + excess) + start[4:], 1000)
+        connection.request(api_versions_request(1) + api_versions_request(2))
+        first, second = api_versions_response(1, keys=[(18, 0, 4)] * 300), api_versions_response(2)
+    # The declared end is at the last copy. Only then does the valid second message show where the first one ends.
+    excess = len(second) + (total // len(fault.message) - 1) * len(fault.message)
+    connection.send(fault.side, int32(len(first) - 4 + excess) + first[4:] + second, 1000)
     send_copies(connection, fault, total, 60000)
 
 
@@ -106,7 +118,7 @@ def assert_proportional(scratch: Path, fill: Callable[[Connection, int], None]) 
         path = connection.capture.write(scratch / f"{scale}.pcap")
         costs.append(count_cost(path, "-z", "kafka,findings,interval=1s"))
     small, large = costs
-    assert large.examined <= max(small.examined * FACTOR * TOLERANCE, STEP * sum(connection.sent.values()))
+    assert large.examined <= max(small.examined * FACTOR * TOLERANCE, MAX_PER_BYTE * sum(connection.sent.values()))
     assert large.allocated <= small.allocated * FACTOR * TOLERANCE
 
 
@@ -133,5 +145,29 @@ def test_undecided_header(scratch: Path) -> None:
         connection.request(int32(70_000_000) + header)
         send(connection, CLIENT, bytes(2000 * scale), 1)
         connection.request(metadata_request(3, ["a"]))
+
+    assert_proportional(scratch, fill)
+
+
+def test_counts_that_reach_into_later_requests(scratch: Path) -> None:
+    """As in untrusted/quadratic-framing, but with array counts that suit each size."""
+
+    def fill(connection: Connection, scale: int) -> None:
+        body = string("") + int32(1) + string("") + int32(4000 * scale)
+        buffered(connection, Fault(CLIENT, request(9, 1, 5, body, client_id=None), b""), scale)
+
+    assert_proportional(scratch, fill)
+
+
+@pytest.mark.parametrize("partition_count", [80_000, -5], ids=["valid", "malformed"])
+def test_response_that_never_ends(scratch: Path, partition_count: int) -> None:
+    """As in untrusted/overlong-copies. Each report asks whether the length of the pending response is wrong."""
+
+    def fill(connection: Connection, scale: int) -> None:
+        connection.request(request(3, 0, 1, array([])))
+        brokers = array([int32(1) + string("b") + int32(9092)] * 5000 * scale)
+        start = int32(1) + brokers + int32(1) + bytes(2) + string("t") + int32(partition_count)
+        send(connection, SERVER, int32(3_000_000) + start, 60000)
+        send(connection, SERVER, bytes(100 * scale), 1, 2 * SECOND)
 
     assert_proportional(scratch, fill)
