@@ -41,10 +41,13 @@ static const char *const tables[] = {
 
 static const char *const formats[] = {"text", "csv", "json"};
 
-/* Wireshark leaks for each capture, and recording the stack of each allocation would take most of the time. */
+/*
+ * Wireshark leaks for each capture, and recording the stack of each allocation would take most of the time. GLib raises
+ * SIGTRAP for a fatal message, which libFuzzer does not handle.
+ */
 __attribute__((visibility("default"))) const char *__asan_default_options(void)
 {
-    return "detect_leaks=0:malloc_context_size=0:quarantine_size_mb=16:handle_abort=1";
+    return "detect_leaks=0:malloc_context_size=0:quarantine_size_mb=16:handle_abort=1:handle_sigtrap=1";
 }
 
 int LLVMFuzzerInitialize(int *argc G_GNUC_UNUSED, char ***argv)

@@ -101,7 +101,9 @@ def test_unsorted_file(tshark: Tshark, scratch: Path) -> None:
         return tshark.read(path, ["-q", *options, "-z", "kafka,topics"], check_stderr=False).stderr
 
     assert "sort the capture by time with reordercap" in warning(case("framing/two-interfaces"), [])
-    tshark.run([case("framing/two-interfaces"), scratch / "sorted.pcap"], program="reordercap", check_stderr=False)
+    # reordercap hangs under the preloaded sanitizer runtime, also without the plugin.
+    unsanitized = Tshark(plugin=False, extra_env=(("LD_PRELOAD", ""),))
+    unsanitized.run([case("framing/two-interfaces"), scratch / "sorted.pcap"], program="reordercap", check_stderr=False)
     assert omissions(tshark, scratch / "sorted.pcap") == {}
     skewed = capture("hard-reorder")
     assert "capture on the client or the broker" in warning(skewed.path, skewed.options)
