@@ -140,7 +140,7 @@ if(KAFKA_SANITIZE)
     string(
         CONCAT KAFKA_TSHARK_ENV
         "LD_PRELOAD=${KAFKA_ASAN_RUNTIME} ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1 "
-        "UBSAN_OPTIONS=print_stacktrace=1 WIRESHARK_DEBUG_WMEM_OVERRIDE=simple "
+        "UBSAN_OPTIONS=print_stacktrace=1 WIRESHARK_DEBUG_WMEM_OVERRIDE=simple G_DEBUG=fatal-criticals "
         "LSAN_OPTIONS=\"suppressions='${CMAKE_CURRENT_SOURCE_DIR}/common/leaks.supp':print_suppressions=0\" "
         "WIRESHARK_EXTCAP_DIR='${KAFKA_NO_EXTCAP}'")
     list(APPEND KAFKA_TEST_ENVIRONMENT "KAFKA_TSHARK_ENV=${KAFKA_TSHARK_ENV}" "KAFKA_TIME_FACTOR=6")

@@ -62,7 +62,10 @@ void *kafka_named_ensure(wmem_allocator_t *scope, wmem_map_t **map, struct kafka
 /* Returns a NUL-terminated copy in `scope`. A name longer than KAFKA_MAX_STORED_NAME is truncated with an ellipsis. */
 struct kafka_name kafka_name_copy(wmem_allocator_t *scope, const void *bytes, size_t length);
 
-/* Returns a name as valid UTF-8 in `scope`. A name longer than KAFKA_TOPIC_NAME_MAX is truncated with an ellipsis. */
+/*
+ * Returns a name as valid UTF-8 in `scope`. A name longer than KAFKA_TOPIC_NAME_MAX is truncated with an ellipsis.
+ * `bytes` must not be NULL, which it is for a stored name that is empty.
+ */
 char *kafka_name_to_text(wmem_allocator_t *scope, const void *bytes, size_t length);
 
 /*

@@ -22,10 +22,14 @@ static const char *describe(packet_info *pinfo, const struct kafka_exchange *exc
 
     kafka_text_init(&title, buffer, sizeof buffer);
     kafka_title_append(&title, pinfo->pool, exchange->api_key, exchange->api_version, true);
-    return kafka_printable(pinfo->pool,
-                           wmem_strdup_printf(pinfo->pool, "Start of %s, client %s, %" PRIu32 " bytes", buffer,
-                                              kafka_name_to_text(pinfo->pool, client->bytes, client->length),
-                                              exchange->request_size - KAFKA_LENGTH_SIZE));
+    wmem_strbuf_t *text = wmem_strbuf_new(pinfo->pool, "Start of ");
+    wmem_strbuf_append(text, buffer);
+    /* Every start has a client ID, but the exchange may describe a whole request that has none. */
+    if (client->length > 0) {
+        wmem_strbuf_append_printf(text, ", client %s", kafka_name_to_text(pinfo->pool, client->bytes, client->length));
+    }
+    wmem_strbuf_append_printf(text, ", %" PRIu32 " bytes", exchange->request_size - KAFKA_LENGTH_SIZE);
+    return kafka_printable(pinfo->pool, wmem_strbuf_get_str(text));
 }
 
 void kafka_request_start_show(tvbuff_t *tvb, packet_info *pinfo, proto_tree *tree,

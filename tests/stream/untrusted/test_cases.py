@@ -10,6 +10,7 @@ from tests.common.dissection import Dissection, dissect
 from tests.common.fetch import fetch_request, fetch_response
 from tests.common.marks import PASSES
 from tests.common.messages import (
+    METADATA,
     api_versions_request,
     api_versions_response,
     int16,
@@ -49,6 +50,15 @@ def test_acks_change(tshark: Tshark, passes: tuple[str, ...]) -> None:
     assert dissection.malformed == []
 
 
+def wrap_around(connection: Connection, position: int) -> None:
+    """Advances the client's sequence numbers until they return to `position`."""
+    for i in (1, 2):
+        connection.sent[CLIENT] = position + i * 2**32 // 3
+        connection.request(metadata_request(i, ["a"]))
+        connection.response(metadata_response(i, ["a"]))
+    connection.sent[CLIENT] = position + 2**32
+
+
 @pytest.mark.parametrize(
     "whole", [produce_request(7, bytes(Batch())), metadata_request(7, ["t" * 90])], ids=["acks", "api"]
 )
@@ -57,17 +67,24 @@ def test_other_request_at_same_position(tshark: Tshark, scratch: Path, whole: by
     connection = opened()
     start = connection.sent[CLIENT]
     connection.request(produce_request(7, bytes(Batch()), acks=0)[:60])
-    for i in (1, 2):
-        connection.sent[CLIENT] = start + i * 2**32 // 3
-        connection.request(metadata_request(i, ["a"]))
-        connection.response(metadata_response(i, ["a"]))
-    connection.sent[CLIENT] = start + 2**32
+    wrap_around(connection, start)
     (request_frame,) = connection.request(whole)
     is_produce = whole[4:6] == b"\0\0"
     connection.response(produce_response(7) if is_produce else metadata_response(7, ["a"]))
     dissection = dissect(tshark, connection.capture, scratch)
     assert dissection.headers[-1] == (request_frame + 1, "response", 0 if is_produce else 3, 7)
     assert dissection.packets[-1].named("kafka.request_frame")[0].show == str(request_frame)
+
+
+def test_client_id_only_in_the_start(tshark: Tshark, scratch: Path) -> None:
+    """The start of a request has a client ID, and the whole request at the same position has none."""
+    connection = opened()
+    start = connection.sent[CLIENT]
+    (start_frame,) = connection.request(request(METADATA, 0, 7, int32(1) + string("t" * 90), "client")[:60])
+    wrap_around(connection, start)
+    connection.request(request(METADATA, 0, 7, int32(1) + string("t" * 96), None))
+    rows = tshark.columns(connection.capture.write(scratch / "anonymous.pcap"), ["-2"])
+    assert rows[start_frame - 1][2] == "Start of Metadata v0 Request, 112 bytes"
 
 
 def test_quadratic_framing(tshark: Tshark) -> None:
