@@ -86,11 +86,12 @@ void kafka_analyzer_redact_start(const struct kafka_call *call, size_t offset, b
     }
     struct kafka_cursor bytes = kafka_pdu_at(call, offset, (int32_t)length);
     struct kafka_pdu pdu = {.kind = call->to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE};
-    int32_t correlation_id;
     if (!has_valid_length || call->connection->sasl_tokens) {
         pdu.kind = KAFKA_PDU_SKIP;
-    } else if (!call->to_broker && kafka_read_int32(&bytes, &correlation_id) == KAFKA_OK) {
-        pdu.exchange = kafka_connection_peek(call->connection, correlation_id);
+    } else if (call->to_broker) {
+        pdu.has_doubtful_client_id = kafka_connection_doubts_client_id(call->connection, &bytes);
+    } else {
+        pdu.exchange = kafka_connection_find_request(call->connection, &bytes);
     }
     tvbuff_t *tvb = tvb_new_child_real_data(call->tvb, call->data + offset, (unsigned)(bytes.captured - offset),
                                             (int)(bytes.limit - offset));

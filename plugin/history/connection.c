@@ -3,6 +3,7 @@
 
 #include "net/close.h"
 #include "wire/header.h"
+#include "wire/secret.h"
 #include "history/authentications.h"
 #include "net/copies.h"
 #include "containers/list.h"
@@ -127,6 +128,34 @@ uint32_t kafka_connection_versions(const struct kafka_connection *connection, in
         seen = seen->previous;
     }
     return seen != NULL ? seen->versions : 0;
+}
+
+static bool is_unexpected_client_id(const struct kafka_connection *connection, int16_t api_key,
+                                    const struct kafka_name *id)
+{
+    /* There is nothing to compare with. Only in SaslAuthenticate does a secret that is text follow the header. */
+    if (connection->identity == NULL) {
+        return api_key == KAFKA_API_SASL_AUTHENTICATE;
+    }
+    return !kafka_names_equal(id, &connection->identity->names[KAFKA_IDENTITY_CLIENT_ID]);
+}
+
+bool kafka_connection_doubts_client_id(const struct kafka_connection *connection, const struct kafka_cursor *request)
+{
+    struct kafka_cursor rest = *request;
+    struct kafka_request_header header;
+
+    if (kafka_read_request_header(&rest, &header) != KAFKA_OK || !kafka_api_has_secrets(header.api_key)) {
+        return false;
+    }
+    if (header.client_id_status != KAFKA_OK || header.client_id.length == 0) {
+        return false;
+    }
+    const struct kafka_name id = {request->data + header.client_id.offset, header.client_id.length};
+    if (!is_unexpected_client_id(connection, header.api_key, &id)) {
+        return false;
+    }
+    return request->captured < request->limit || kafka_has_unknown_secrets(request);
 }
 
 void kafka_connection_track_identity(struct kafka_connection *connection, struct kafka_model *model,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/track.h"
 
-#include "wire/secret.h"
 #include "history/authentications.h"
 #include "history/cluster/auto_create.h"
 #include "history/cluster/evidence.h"
@@ -41,6 +40,7 @@
 #include "net/deferred/deferred.h"
 #include "wire/key_fields.h"
 #include "wire/schema/errors.h"
+#include "wire/secret.h"
 
 struct kafka_history *kafka_history_new(wmem_allocator_t *scope)
 {
@@ -657,20 +657,6 @@ static void track_unknown_secrets(const struct kafka_decoded *request, const str
     }
 }
 
-/* Returns whether the connection has had a client ID, and the request has another one. */
-static bool changes_client_id(const struct kafka_connection *connection, const struct kafka_cursor *bytes)
-{
-    struct kafka_cursor cursor = *bytes;
-    struct kafka_request_header header;
-
-    if (connection->identity == NULL || kafka_read_request_header(&cursor, &header) != KAFKA_OK ||
-        header.client_id_status != KAFKA_OK) {
-        return false;
-    }
-    const struct kafka_name id = {cursor.data + header.client_id.offset, header.client_id.length};
-    return id.length > 0 && !kafka_names_equal(&id, &connection->identity->names[KAFKA_IDENTITY_CLIENT_ID]);
-}
-
 static void track_sender(struct kafka_decoded *request, const struct kafka_cursor *bytes)
 {
     struct kafka_connection *connection = request->connection;
@@ -705,8 +691,7 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
             kafka_authentications_track(&connection->authentications, history->scope, has_token ? &unchecked : info);
     }
     if (info->is_request) {
-        bool is_doubtful = pdu->is_invalid && message->exchange->has_unknown_secrets;
-        pdu->has_doubtful_client_id = is_doubtful && changes_client_id(connection, bytes);
+        pdu->has_doubtful_client_id = kafka_connection_doubts_client_id(connection, bytes);
         track_sender(message, &valid);
     }
     kafka_connection_track_unreadable(connection);

@@ -42,7 +42,8 @@ static void redact_request(struct job *job, const struct kafka_cursor *bytes)
     /* Unless the body confirms the client ID, it needs a known message boundary and no control characters at all. */
     bool is_plausible = job->message->connection->lost_frame == 0 &&
                         (kafka_is_plausible_request(bytes) || kafka_has_request_shape(bytes));
-    if (header.client_id_status == KAFKA_OK && (is_understood || is_plausible)) {
+    bool has_client_id = header.client_id_status == KAFKA_OK && !job->message->pdu->has_doubtful_client_id;
+    if (has_client_id && (is_understood || is_plausible)) {
         kafka_keep_text(&job->copy, &header.client_id);
     }
     if (header.version == 2 && header.client_id_status == KAFKA_OK) {

@@ -124,6 +124,7 @@ static struct kafka_overlong describe_overlong(const struct kafka_connection *co
         .to_broker = to_broker,
         .has_wrong_length = is_complete,
         .may_echo_secrets = !to_broker && exchange != NULL && exchange->has_unknown_secrets,
+        .has_doubtful_client_id = to_broker && kafka_connection_doubts_client_id(connection, bytes),
     };
     overlong.violation = (struct kafka_violation){
         .kind = is_complete ? KAFKA_VIOLATION_LENGTH : KAFKA_VIOLATION_MALFORMED,

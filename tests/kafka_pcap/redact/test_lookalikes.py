@@ -21,6 +21,7 @@ from tests.common.pcap_writer import CLIENT, Capture, Connection
 from tests.common.records import Batch, LegacyRecord, Record
 from tests.common.tshark import Tshark, scratch_dir
 from tests.kafka_pcap.redact.running import redact
+from tests.view.masking.scenarios import TOKEN_DELIVERIES, UNIT, tokens_as_client_id
 
 pytestmark = pytest.mark.usefixtures("installed")
 
@@ -119,3 +120,9 @@ def test_kafka_is_decoded_behind_a_proxy_with_a_login(tshark: Tshark, name: str)
     original, redacted, data = topics(tshark, capture)
     assert original == redacted == ["orders", "orders"]
     assert re.findall(rb"SECRET|1{8}|a user", data) == []
+
+
+@pytest.mark.parametrize("delivery", TOKEN_DELIVERIES)
+def test_token_as_client_id(delivery: str) -> None:
+    output, _ = redact(tokens_as_client_id(delivery).write(scratch_dir() / "token.pcap"))
+    assert UNIT.encode() not in output.read_bytes()

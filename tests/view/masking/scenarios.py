@@ -4,6 +4,7 @@
 Every secret repeats the same four characters, so that a partial leak is detected too.
 """
 
+import itertools
 from collections.abc import Callable
 
 from tests.common.fetch import fetch_request, fetch_response
@@ -26,7 +27,7 @@ from tests.common.messages import (
 )
 from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.records import GZIP, Batch, Record, compressed_batch
-from tests.common.sasl import HANDSHAKE, authenticate_request, authenticate_response, base64url
+from tests.common.sasl import AUTHENTICATE, HANDSHAKE, authenticate_request, authenticate_response, base64url
 
 UNIT = "Zq7x"
 SECRET = UNIT * 10
@@ -334,4 +335,26 @@ def build_capture(snaplen: int, client: str) -> Capture:
                     send(connection, side, message)
                 connection.request(heartbeat_request(100))
                 connection.response(heartbeat_response(100))
+    return capture
+
+
+TOKEN_DELIVERIES = ["whole", "split", "interrupted", "gap"]
+
+
+def tokens_as_client_id(delivery: str) -> Capture:
+    """Builds requests whose header has no client ID. Their token has an int16 length, so it looks like one."""
+    capture = Capture()
+    for port, (is_first, has_tags) in enumerate(itertools.product([False, True], repeat=2), 20000):
+        connection = Connection(capture, client_port=port).open()
+        for side, message in [] if is_first else _handshake("OAUTHBEARER", 1):
+            connection.send(side, message)
+        token = f"n,,auth=Bearer {SECRET}"
+        message = request(AUTHENTICATE, 2 if has_tags else 1, 3, b"\0\0", client_id=token)
+        connection.request(message if delivery == "whole" else message[:-1])
+        if delivery == "split":
+            connection.request(message[-1:])
+        elif delivery == "gap":
+            connection.skip(CLIENT, 1)
+            connection.request(heartbeat_request(100))
+        connection.close()
     return capture

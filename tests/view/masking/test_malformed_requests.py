@@ -26,7 +26,15 @@ from tests.common.pcap_writer import CLIENT, SERVER, Capture, Connection
 from tests.common.sasl import AUTHENTICATE, authenticate, authenticate_response, handshake
 from tests.common.tables import TABLES, z_option
 from tests.common.tshark import Tshark
-from tests.view.masking.scenarios import RAW, SECRET, UNIT, enveloped, scram_credential
+from tests.view.masking.scenarios import (
+    RAW,
+    SECRET,
+    TOKEN_DELIVERIES,
+    UNIT,
+    enveloped,
+    scram_credential,
+    tokens_as_client_id,
+)
 
 SHORT = "hunter2"  # too short to be masked as a possible token
 PROOF = b"c=biws,r=abcdef,p="
@@ -99,6 +107,20 @@ def test_token_with_wrong_separators(tshark: Tshark, scratch: Path, token: str) 
     assert_masked(tshark, scratch, connection, SHORT)
 
 
+def test_echo_after_gap(tshark: Tshark, scratch: Path) -> None:
+    """The start of the request is invalid, and its end is missing from the capture."""
+    body = int32(-16) + string("ssl.key.password") + string(SHORT) + b"\0"
+    connection = Connection(Capture()).open()
+    connection.request(api_versions_request(1))
+    connection.response(api_versions_response(1))
+    connection.request(request(33, 0, 2, body)[:-3])
+    connection.skip(CLIENT, 3)
+    connection.response(response(2, int32(0) + array([int16(40) + string(f"Invalid {SHORT}") + b"\4" + string("1")])))
+    text = tshark.read(connection.capture.write(scratch / "gap.pcap"), ["-O", "kafka"]).text
+    assert SHORT not in text
+    assert "Error Message: ***" in text
+
+
 def test_request_without_length(tshark: Tshark, scratch: Path) -> None:
     """The request is not framed, so the API of its response is only assumed."""
     message, answer = secret_exchanges()["create"]
@@ -110,14 +132,24 @@ def test_request_without_length(tshark: Tshark, scratch: Path) -> None:
     assert UNIT not in tshark.read(connection.capture.write(scratch / "echo.pcap"), ["-O", "kafka"]).text
 
 
-def test_token_as_client_id(tshark: Tshark, scratch: Path) -> None:
-    """The header has no client ID, and the token has an int16 length, so it looks like one."""
-    connection = Connection(Capture()).open()
-    handshake(connection, "OAUTHBEARER")
-    connection.request(request(AUTHENTICATE, 1, 3, b"", client_id=f"n,,auth=Bearer {SECRET}"))
-    path = connection.capture.write(scratch / "token.pcap")
+@pytest.mark.parametrize("delivery", TOKEN_DELIVERIES)
+def test_token_as_client_id(tshark: Tshark, scratch: Path, delivery: str) -> None:
+    path = tokens_as_client_id(delivery).write(scratch / "token.pcap")
     tables = [word for table in TABLES for word in z_option(table)]
-    assert UNIT not in tshark.read(path, ["-O", "kafka", *tables], check_stderr=False).text
+    for options in ["-P", "-O", "kafka", *tables], ["-2", "-P", "-O", "kafka"]:
+        text = tshark.read(path, options, check_stderr=False).text
+        assert [line for line in text.splitlines() if UNIT in line] == []
+
+
+def test_new_client_id_in_valid_request(tshark: Tshark, scratch: Path) -> None:
+    """The ID is in doubt only until the request is complete."""
+    connection = Connection(Capture()).open()
+    handshake(connection, "PLAIN")
+    message = request(AUTHENTICATE, 1, 3, framed(b"\0alice\0" + RAW), client_id="second")
+    connection.request(message[:-5])
+    connection.request(message[-5:])
+    rows = tshark.fields(connection.capture.write(scratch / "valid.pcap"), ["kafka.client_id"], ["-Y", "kafka"])
+    assert rows[-1]["kafka.client_id"] == ["second"]
 
 
 def test_valid_scram_credential(tshark: Tshark, scratch: Path) -> None:
