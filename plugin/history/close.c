@@ -24,7 +24,7 @@ bool kafka_is_interrupted(const struct kafka_exchange *exchange, const struct ka
 
 bool kafka_may_be_rejected(const struct kafka_exchange *exchange, const struct kafka_close_info *close_info)
 {
-    return !exchange->expects_response && !close_info->by_client &&
+    return !exchange->expects_response && kafka_has_known_version(exchange) && !close_info->by_client &&
            close_info->effective_frame > exchange->request_frame &&
            kafka_time_between(&exchange->request_time, &close_info->time) <= MAX_REJECTION_DELAY;
 }
@@ -81,8 +81,11 @@ enum kafka_unanswered_reason kafka_find_unanswered_reason(const struct kafka_exc
     if (close_info->is_one_way && close_info->description == NULL) {
         return KAFKA_UNANSWERED_PENDING;
     }
-    if (exchange->number <= kafka_connection_last_responded(connection)) {
+    if (kafka_may_lack_messages(connection, false) && exchange->number <= kafka_connection_last_responded(connection)) {
         return KAFKA_UNANSWERED_NOT_CAPTURED;
+    }
+    if (exchange->number <= connection->last_answered) {
+        return KAFKA_UNANSWERED_PASSED_OVER;
     }
     if (connection->tcp != NULL && connection->tcp->is_decrypted &&
         kafka_tcp_peer(connection->tcp->client)->tls.undecrypted_frame > exchange->request_frame) {
@@ -103,7 +106,8 @@ int64_t kafka_unanswered_age(const struct kafka_exchange *exchange, const struct
     enum kafka_unanswered_reason reason = kafka_find_unanswered_reason(exchange, connection, &closed);
 
     if (connection->tcp == NULL || reason == KAFKA_UNANSWERED_OTHER_PROTOCOL ||
-        reason == KAFKA_UNANSWERED_NOT_CAPTURED || reason == KAFKA_UNANSWERED_NOT_DECRYPTED) {
+        reason == KAFKA_UNANSWERED_NOT_CAPTURED || reason == KAFKA_UNANSWERED_PASSED_OVER ||
+        reason == KAFKA_UNANSWERED_NOT_DECRYPTED) {
         return -1;
     }
     int64_t age = kafka_time_between(&exchange->request_time,

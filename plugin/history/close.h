@@ -17,6 +17,7 @@ bool kafka_is_interrupted(const struct kafka_exchange *exchange, const struct ka
 enum kafka_unanswered_reason {
     KAFKA_UNANSWERED_OTHER_PROTOCOL, /* the server replied in another protocol */
     KAFKA_UNANSWERED_NOT_CAPTURED,   /* a later request has a response, or TCP shows that the broker sent one */
+    KAFKA_UNANSWERED_PASSED_OVER,    /* a later request has a response, and no bytes from the broker are missing */
     KAFKA_UNANSWERED_NOT_DECRYPTED,  /* the broker sent TLS data afterward that could not be decrypted */
     KAFKA_UNANSWERED_VIOLATION,      /* see kafka_unresolved_violation() */
     KAFKA_UNANSWERED_CLOSED_BY_BROKER,

@@ -5,6 +5,7 @@
 #include "wire/header.h"
 #include "wire/secret.h"
 #include "history/authentications.h"
+#include "history/pending.h"
 #include "net/copies.h"
 #include "containers/list.h"
 #include "model/clients.h"
@@ -202,6 +203,41 @@ uint32_t kafka_connection_last_responded(const struct kafka_connection *connecti
     return last + (since_gap >= (is_tls ? MIN_LOST_TLS_RESPONSE : MIN_LOST_RESPONSE));
 }
 
+bool kafka_may_lack_messages(const struct kafka_connection *connection, bool to_broker)
+{
+    if (connection->tcp == NULL) {
+        return true;
+    }
+    const struct kafka_tcp_flow *client = connection->tcp->client;
+    const struct kafka_tcp_flow *sender = to_broker ? client : kafka_tcp_peer(client);
+    return sender->last.frame == 0 || !kafka_tcp_is_complete(sender);
+}
+
+bool kafka_may_lack_request(const struct kafka_connection *connection, const struct kafka_pdu *response)
+{
+    bool may_predate_capture = connection->paired_frame == 0 || response->frame < connection->paired_frame;
+
+    return may_predate_capture || kafka_may_lack_messages(connection, true);
+}
+
+bool kafka_has_known_version(const struct kafka_exchange *exchange)
+{
+    const struct kafka_api *api = exchange != NULL ? kafka_api_find(exchange->api_key) : NULL;
+
+    return api != NULL && kafka_versions_has(api->request->versions, exchange->api_version);
+}
+
+/* Puts a request in flight. It replaces one with the same ID that a later response has passed over. */
+static void add_in_flight(struct kafka_connection *connection, struct kafka_exchange *exchange)
+{
+    struct kafka_exchange *older = kafka_connection_peek(connection, exchange->correlation_id);
+
+    if (older != NULL && older->number <= connection->last_answered) {
+        kafka_in_flight_remove(&connection->in_flight, older);
+    }
+    kafka_in_flight_add(&connection->in_flight, connection->scope, exchange);
+}
+
 struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *connection,
                                                     const struct kafka_frame_time *now,
                                                     const struct kafka_cursor *cursor)
@@ -223,6 +259,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     exchange->is_first_of_version = track_version(connection, &header, now->frame);
     exchange->earlier = connection->last_request;
     connection->last_request = exchange;
+    connection->repeats_ids |= exchange->earlier != NULL && exchange->earlier->correlation_id == header.correlation_id;
     if (!exchange->expects_response) {
         /* A later request may cross the broker's close. */
         if (connection->tcp == NULL || kafka_tcp_find_close(connection->tcp).frame == 0 ||
@@ -236,12 +273,14 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     exchange->is_consecutive = !connection->last_was_acks_zero;
     connection->last_was_acks_zero = false;
     if (connection->tcp != NULL) {
+        const struct kafka_tcp_flow *broker = kafka_tcp_peer(connection->tcp->client);
         connection->last_responded = kafka_connection_last_responded(connection);
-        connection->response_floor = kafka_tcp_peer(connection->tcp->client)->sent.end;
+        connection->response_floor = broker->sent.end;
+        exchange->acknowledged = broker->origin + (uint32_t)broker->acknowledged;
     }
     exchange->number = ++connection->request_count;
     exchange->in_flight_after_request = connection->request_count - connection->last_answered;
-    kafka_in_flight_add(&connection->in_flight, connection->scope, exchange);
+    add_in_flight(connection, exchange);
     return exchange;
 }
 
@@ -339,14 +378,14 @@ bool kafka_connection_awaits_response(const struct kafka_connection *connection)
     return !kafka_in_flight_is_empty(&connection->in_flight);
 }
 
-void kafka_connection_begin_response(const struct kafka_connection *connection, const struct kafka_frame_time *now,
-                                     const struct kafka_cursor *cursor)
+void kafka_connection_begin_response(struct kafka_connection *connection, const struct kafka_frame_time *now,
+                                     uint32_t sequence, const struct kafka_cursor *cursor)
 {
-    struct kafka_exchange *exchange = kafka_connection_find_request(connection, cursor);
+    struct kafka_exchange *exchange = kafka_pending_select(connection, sequence, cursor);
 
     if (exchange != NULL && exchange->response_frame == 0) {
         struct kafka_partial_response *partial = wmem_new(connection->scope, struct kafka_partial_response);
-        *partial = (struct kafka_partial_response){(uint32_t)(cursor->limit - cursor->offset), now->time};
+        *partial = (struct kafka_partial_response){sequence, (uint32_t)(cursor->limit - cursor->offset), now->time};
         exchange->response_frame = now->frame;
         exchange->partial_response = partial;
     }
@@ -361,6 +400,19 @@ static bool may_follow_lost_requests(const struct kafka_connection *connection, 
 static int64_t broker_segment_end(const struct kafka_connection *connection)
 {
     return connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client)->segment_end : 0;
+}
+
+/* Removes the requests that the response to `answered` passes over from the queues in which they block another. */
+static void remove_passed_over(struct kafka_connection *connection, const struct kafka_exchange *answered)
+{
+    for (struct kafka_exchange *each = answered->earlier; each != NULL; each = each->earlier) {
+        if (each->expects_response && each->number <= connection->last_answered) {
+            return;
+        }
+        if (each->next != NULL) {
+            kafka_in_flight_remove(&connection->in_flight, each);
+        }
+    }
 }
 
 void kafka_connection_add_response(struct kafka_connection *connection, uint32_t frame, struct kafka_exchange *exchange)
@@ -379,6 +431,7 @@ void kafka_connection_add_response(struct kafka_connection *connection, uint32_t
     }
     /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
     if (exchange->number > connection->last_answered) {
+        remove_passed_over(connection, exchange);
         connection->last_answered = exchange->number;
         /* The bytes that seemed to be lost responses may have been this one, so count again from here. */
         connection->last_responded = 0;
@@ -388,9 +441,9 @@ void kafka_connection_add_response(struct kafka_connection *connection, uint32_t
 }
 
 struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *connection, uint32_t frame,
-                                                       int32_t correlation_id)
+                                                       uint32_t sequence, const struct kafka_cursor *cursor)
 {
-    struct kafka_exchange *head = kafka_connection_peek(connection, correlation_id);
+    struct kafka_exchange *head = kafka_pending_select(connection, sequence, cursor);
 
     connection->response_floor = MAX(connection->response_floor, broker_segment_end(connection));
     if (head != NULL) {
@@ -400,21 +453,22 @@ struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *
 }
 
 /* Compares positions in the byte streams, since packets may be captured in any order. */
-void kafka_connection_check_order(struct kafka_connection *connection, const struct kafka_pdu *response)
+uint32_t kafka_connection_check_order(struct kafka_connection *connection, const struct kafka_pdu *response)
 {
     const struct kafka_pdu *latest = connection->latest_response;
-    struct kafka_exchange *exchange = response->exchange;
+    const struct kafka_exchange *exchange = response->exchange;
 
     /* Skip an uncertain match: the request may be misframed, or a pending or missing one may have the same ID. */
     if (exchange->may_be_misframed || kafka_connection_peek(connection, exchange->correlation_id) != NULL ||
         connection->lost_frame > exchange->request_frame) {
-        return;
+        return 0;
     }
     if (latest == NULL || kafka_is_sent_before(latest->exchange, exchange)) {
         connection->latest_response = response;
-    } else if (exchange->number < latest->exchange->number && (int32_t)(response->sequence - latest->sequence) > 0) {
-        exchange->overtaken_frame = latest->frame;
+        return 0;
     }
+    bool is_sent_later = (int32_t)(response->sequence - latest->sequence) > 0;
+    return is_sent_later && exchange->number < latest->exchange->number ? latest->frame : 0;
 }
 
 /* Returns the block that contains a PDU. Assumes index < 2^32 - KAFKA_FIRST_PDU_BLOCK (frame numbers are 32 bits). */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/coverage.h"
 
+#include "history/violations/violation.h"
 #include "net/close.h"
 #include "net/copies.h"
 #include "net/deferred/deferred.h"
@@ -13,13 +14,6 @@
 /* More undecrypted bytes than this cannot be just a handshake or an unfinished record. */
 #define MAX_TLS_OVERHEAD (INT64_C(2) * KAFKA_TLS_MAX_LENGTH)
 
-static bool is_known(const struct kafka_exchange *exchange)
-{
-    const struct kafka_api *api = kafka_api_find(exchange->api_key);
-
-    return api != NULL && kafka_versions_has(api->request->versions, exchange->api_version);
-}
-
 static void track_message(struct kafka_coverage *coverage, const struct kafka_framed *framed)
 {
     const struct kafka_pdu *pdu = framed->pdu;
@@ -28,7 +22,7 @@ static void track_message(struct kafka_coverage *coverage, const struct kafka_fr
 
     coverage->messages++;
     coverage->truncated += !framed->is_complete;
-    coverage->omitted[KAFKA_OMITTED_UNKNOWN].count += pdu->exchange != NULL && !is_known(pdu->exchange);
+    coverage->omitted[KAFKA_OMITTED_UNKNOWN].count += pdu->exchange != NULL && !kafka_has_known_version(pdu->exchange);
     if (framed->connection->paired_frame == 0 && (is_paired || (flow != NULL && flow->syn.frame != 0))) {
         framed->connection->paired_frame = pdu->frame + is_paired;
     }
@@ -273,6 +267,8 @@ static void count_undecoded(const struct counter *counter, const struct kafka_tc
         add(counter, KAFKA_OMITTED_NO_REASSEMBLY, bytes > 0);
     } else if (connection != NULL && is_discarded(connection, flow, span)) {
         add(counter, KAFKA_OMITTED_BUFFER_LIMIT, bytes > 0);
+    } else if (connection != NULL && kafka_has_violations(connection) && kafka_tcp_is_complete(flow)) {
+        add(counter, KAFKA_OMITTED_INVALID, bytes);
     } else {
         add(counter, KAFKA_OMITTED_SKIPPED, bytes);
     }
@@ -456,6 +452,7 @@ static void count_readable(struct counter *counter, const struct kafka_tcp *tcp)
 {
     struct kafka_coverage *total = counter->total;
 
+    total->conflicts += tcp->conflict_frame > counter->overlap_frame;
     total->has_proxy_headers |= tcp->has_proxy_header;
     total->has_copies |= tcp->has_copy;
     total->has_kafka |= tcp->has_request || has_broker_icmp(counter, tcp);

@@ -30,6 +30,7 @@ enum kafka_omitted_kind {
     /* Bytes. */
     KAFKA_OMITTED_STALLED, /* held back behind a gap by out-of-order reassembly */
     KAFKA_OMITTED_SKIPPED, /* captured, but not recognized as messages */
+    KAFKA_OMITTED_INVALID, /* the same on a connection with a violation, of which nothing is missing */
     /* Connections. */
     KAFKA_OMITTED_ONE_WAY,
     KAFKA_OMITTED_OTHER_DISSECTOR,
@@ -67,6 +68,7 @@ struct kafka_coverage {
     struct kafka_omitted
         unread_tls;              /* KAFKA_OMITTED_TLS_NO_KEYS, plus connections on unrelated ports or without data */
     uint64_t untried_frames;     /* for which a connection's budget has refused a trial */
+    uint64_t conflicts;          /* connections with different copies of a segment */
     uint64_t missing_handshakes; /* among KAFKA_OMITTED_TLS_NO_KEYS */
     struct kafka_omitted omitted[KAFKA_OMISSION_KINDS];
     bool has_broker_tls; /* one of `unread_tls` goes to a port that brokers use */

@@ -11,8 +11,9 @@
 
 /* A response of which only the start was received. */
 struct kafka_partial_response {
-    uint32_t length; /* value of the length prefix */
-    nstime_t time;   /* arrival time of the first byte */
+    uint32_t sequence; /* as in struct kafka_pdu */
+    uint32_t length;   /* value of the length prefix */
+    nstime_t time;     /* arrival time of the first byte */
 };
 
 /* A request and its response. */
@@ -33,6 +34,8 @@ struct kafka_exchange {
     bool is_answered_early;    /* the response was captured first, and has no exchange */
     bool is_late;              /* the response was completed after that to a later request */
     bool has_unknown_secrets;  /* kafka_has_unknown_secrets() holds for the request, or the one that it forwards */
+    bool is_invalid;           /* the request is, so the broker may have read something else */
+    uint32_t acknowledged;     /* sequence number in the broker's stream that the client had acknowledged by then */
     uint32_t request_sequence; /* kafka_pdu.sequence of the request */
     uint32_t request_size;     /* in bytes, including the length prefix */
     uint32_t request_frame;

@@ -47,8 +47,10 @@ bool kafka_is_unidentified(const struct kafka_connection *connection, const stru
     const struct kafka_assumption *assumption =
         connection->assumptions != NULL ? wmem_map_lookup(connection->assumptions, &key) : NULL;
 
-    return assumption != NULL && assumption->count != 1 && !pdu->is_early && connection->paired_frame != 0 &&
-           pdu->frame >= connection->paired_frame;
+    bool has_lost_request = !pdu->is_early && !pdu->has_violation && connection->paired_frame != 0 &&
+                            pdu->frame >= connection->paired_frame;
+
+    return assumption != NULL && assumption->count != 1 && has_lost_request;
 }
 
 const struct kafka_assumption *kafka_infer_response(struct kafka_history *history, struct kafka_connection *connection,

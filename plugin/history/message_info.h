@@ -15,6 +15,7 @@ struct kafka_arrival {
     nstime_t first;
     struct kafka_frame_time last;
     int64_t zero_window; /* nanoseconds for which the receiver's TCP window was zero during the transfer */
+    int64_t overrun; /* nanoseconds from last.time to the frame that shows the message, if its length is too large */
 };
 
 struct kafka_message_info {

@@ -8,6 +8,7 @@
 #include "net/close.h"
 #include "net/copies.h"
 #include "net/tls.h"
+#include "net/track/conflicts.h"
 #include "net/track/track.h"
 
 static bool is_first_syn(const struct kafka_tcp_segment *segment)
@@ -56,6 +57,13 @@ static void begin_quoted(const struct kafka_history *history, const struct kafka
     }
 }
 
+/* Returns `flow`. Not for a replayed segment, of whose payload the journal has only excerpts. */
+static struct kafka_tcp_flow *compare_copies(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
+{
+    kafka_conflicts_track(flow, segment);
+    return flow;
+}
+
 struct kafka_tcp_flow *kafka_segments_begin(struct kafka_history *history, struct kafka_tcp_segment *segment)
 {
     if (segment->error != NULL) {
@@ -66,7 +74,7 @@ struct kafka_tcp_flow *kafka_segments_begin(struct kafka_history *history, struc
         segment->dns_answer = kafka_dns_find_answer(history->model->dns, &segment->source, &segment->destination, NULL);
     }
     if (kafka_deferred_admit(history->deferred, segment)) {
-        return track(history, segment);
+        return compare_copies(track(history, segment), segment);
     }
     kafka_tcp_track_time(history->tcp, segment);
     return NULL;
@@ -87,7 +95,7 @@ struct kafka_tcp_flow *kafka_segments_resume(struct kafka_history *history, cons
                                              enum kafka_resumption extent)
 {
     kafka_deferred_resume(history->deferred, segment, extent);
-    return track_late(history, segment);
+    return compare_copies(track_late(history, segment), segment);
 }
 
 /* Publishes the close of a connection that may be a broker's, once. */

@@ -50,6 +50,16 @@ struct kafka_times kafka_times_get(const struct kafka_exchange *exchange)
     return times;
 }
 
+nstime_t kafka_response_time(const struct kafka_exchange *exchange, const nstime_t *shown)
+{
+    bool has_overrun = exchange->times != NULL && exchange->times->overrun != 0;
+    const nstime_t end = has_overrun ? kafka_time_add(*shown, -exchange->times->overrun) : *shown;
+    nstime_t elapsed;
+
+    nstime_delta(&elapsed, &end, &exchange->request_time);
+    return elapsed;
+}
+
 int64_t kafka_times_processing(const struct kafka_times *times, const nstime_t *elapsed)
 {
     return kafka_time_between(&(nstime_t){0}, elapsed) - times->round_trip - times->queued - times->throttled -
@@ -242,7 +252,7 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
     int64_t total = kafka_time_between(&exchange->request_time, &response->arrival.last.time);
     int64_t first = kafka_time_between(&exchange->request_time, &response->arrival.first);
     struct interval remaining = {exchange->round_trip, MIN(first, total)};
-    struct kafka_times times = {0};
+    struct kafka_times times = {.overrun = response->arrival.overrun};
 
     if (total <= 0) {
         return times;
@@ -296,9 +306,10 @@ static struct kafka_times compute_times(const struct kafka_exchange *exchange,
 static bool is_processing_only(const struct kafka_exchange *exchange, const struct kafka_last_response *previous,
                                const struct kafka_response_timing *response)
 {
-    return exchange->is_consecutive && previous->throttle_time <= 0 && response->throttle_time <= 0 &&
-           response->wait.max_ms == 0 && response->wait.follower.cause.kind == KAFKA_CAUSE_NONE &&
-           !has_losses(exchange, response->tcp) && find_late_ack(exchange, response->tcp).frame == 0 &&
+    return exchange->is_consecutive && response->arrival.overrun == 0 && previous->throttle_time <= 0 &&
+           response->throttle_time <= 0 && response->wait.max_ms == 0 &&
+           response->wait.follower.cause.kind == KAFKA_CAUSE_NONE && !has_losses(exchange, response->tcp) &&
+           find_late_ack(exchange, response->tcp).frame == 0 &&
            kafka_time_between(&exchange->request_time, &previous->last) <= 0 &&
            kafka_time_between(&response->arrival.first, &response->arrival.last.time) == 0;
 }
@@ -307,7 +318,7 @@ static void store_times(wmem_allocator_t *scope, struct kafka_exchange *exchange
 {
     if (exchange->times == NULL && computed->throttling == KAFKA_THROTTLING_UNKNOWN && computed->throttled == 0 &&
         computed->waiting == 0 && computed->unknown == 0 && computed->transfer == 0 && computed->network == 0 &&
-        computed->queued_cause.kind == KAFKA_CAUSE_NONE) {
+        computed->overrun == 0 && computed->queued_cause.kind == KAFKA_CAUSE_NONE) {
         exchange->queued = computed->queued;
         exchange->queued_frame = computed->queued_frame;
         exchange->queued_api = computed->queued_api;

@@ -60,6 +60,7 @@ struct kafka_times {
     int64_t transfer;         /* first to last byte of the response, except for `network` */
     int64_t zero_window;      /* part of `transfer` in which the client's TCP window was zero */
     int64_t request_transfer; /* first to last byte of the request; not part of the response time */
+    int64_t overrun;          /* from the last byte of a response to the frame that shows that its length was wrong */
     enum kafka_throttling throttling; /* how this response's throttle time, if any, was applied */
     uint32_t queued_frame;            /* frame of the preceding request or, if missing, of its response */
     uint32_t throttled_frame;         /* frame of the response that reported the throttling */
@@ -122,6 +123,9 @@ struct kafka_response_timing {
 
 /* Returns the breakdown of the response time. All components are 0 if it was entirely processing time. */
 struct kafka_times kafka_times_get(const struct kafka_exchange *exchange);
+
+/* Returns the time from a request to the end of its response, which is shown in a frame with the time `shown`. */
+nstime_t kafka_response_time(const struct kafka_exchange *exchange, const nstime_t *shown);
 
 /* Returns the broker's processing time in nanoseconds, given the total response time `elapsed`. */
 int64_t kafka_times_processing(const struct kafka_times *times, const nstime_t *elapsed);

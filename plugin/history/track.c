@@ -740,8 +740,6 @@ const struct kafka_decoded *kafka_track(struct kafka_history *history, wmem_allo
     }
     if (pdu->kind == KAFKA_PDU_RESPONSE && exchange == NULL) {
         kafka_order_track_unmatched(connection, pdu, received->bytes);
-    } else if (pdu->kind == KAFKA_PDU_RESPONSE && exchange->expects_response) {
-        kafka_connection_check_order(connection, pdu);
     }
     kafka_violations_track(message, pdu, &received->bytes);
     if (!received->to_broker) {

@@ -32,11 +32,12 @@ static bool starts_with_valid_request(const struct kafka_call *call)
     return kafka_fit_known_request(&bytes) != KAFKA_FIT_NONE;
 }
 
-/* Returns whether the call starts with a request that would be valid but for one mistake (wire/mistakes/). */
+/*
+ * Returns whether the call starts with a request that would be valid but for one mistake (wire/mistakes/), or is
+ * exactly one invalid request of a known API and version.
+ */
 static bool starts_with_faulty_request(const struct kafka_call *call)
 {
-    int32_t length;
-
     /* The length prefix may be wrong or missing. */
     for (size_t start = 0; start <= MIN(call->captured, KAFKA_LENGTH_SIZE); start += KAFKA_LENGTH_SIZE) {
         const struct kafka_cursor request = {call->data, start, call->length, call->captured};
@@ -44,10 +45,13 @@ static bool starts_with_faulty_request(const struct kafka_call *call)
             return true;
         }
     }
-    if (kafka_probe_length(call, 0, &length) != KAFKA_MATCH_YES) {
+    if (call->captured < KAFKA_LENGTH_SIZE || !kafka_is_possible_length(call, kafka_length_at(call, 0))) {
         return false;
     }
-    const struct kafka_cursor bytes = kafka_pdu_at(call, 0, length);
+    const struct kafka_cursor bytes = kafka_pdu_at(call, 0, kafka_length_at(call, 0));
+    if (bytes.limit == call->length && kafka_has_known_type(&bytes)) {
+        return true;
+    }
     return (kafka_find_request_readings(&bytes, &call->connection->trials).kinds & 1U << KAFKA_READING_HEADER) != 0;
 }
 

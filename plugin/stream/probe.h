@@ -57,6 +57,9 @@ bool kafka_fits_length(const struct kafka_call *call, size_t offset, int32_t len
  */
 size_t kafka_length_by_schema(const struct kafka_call *call, size_t offset, int32_t max_length);
 
+/* Returns whether the message is identified (kafka_is_identified()), but of an API or version without a schema. */
+bool kafka_has_unknown_schema(const struct kafka_call *call, size_t offset, int32_t length);
+
 /* Returns whether the available bytes cannot be a message of this length according to the schema. */
 bool kafka_violates_schema(const struct kafka_call *call, size_t offset, int32_t length);
 

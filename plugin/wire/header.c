@@ -150,6 +150,10 @@ static bool has_plausible_client_id(const struct kafka_cursor *cursor, const str
 
 static bool is_plausible_version(const struct kafka_api *api, int16_t version)
 {
+    /* Conformance tests send any version of ApiVersions, which the broker must reject with an error (KIP-511). */
+    if (api->key == KAFKA_API_API_VERSIONS) {
+        return true;
+    }
     return version >= 0 && version <= api->request->versions.last + VERSION_HEADROOM;
 }
 
@@ -183,6 +187,13 @@ static bool read_known_header(const struct kafka_cursor *cursor, struct kafka_re
 
     return kafka_read_request_header(&copy, header) == KAFKA_OK && header->api != NULL &&
            is_plausible_version(header->api, header->api_version);
+}
+
+bool kafka_has_known_type(const struct kafka_cursor *cursor)
+{
+    struct kafka_request_header header;
+
+    return read_known_header(cursor, &header) && header.api_version == header.known_version;
 }
 
 bool kafka_can_be_request(const struct kafka_cursor *cursor)

@@ -67,8 +67,8 @@ bool kafka_has_request_header(const struct kafka_cursor *cursor);
 
 /*
  * Returns whether the cursor is at a request header that a real client could send: a known API key, a version not far
- * above the newest known one, and a client ID that fits in the message and is printable as far as it was captured. The
- * correlation ID may be negative, because the Java client wraps from 2^31 - 8 to -2^31.
+ * above the newest known one (any for ApiVersions), and a client ID that fits in the message and is printable as far as
+ * it was captured. The correlation ID may be negative, because the Java client wraps from 2^31 - 8 to -2^31.
  */
 bool kafka_is_plausible_request(const struct kafka_cursor *cursor);
 
@@ -80,6 +80,9 @@ bool kafka_may_begin_request(const struct kafka_cursor *cursor);
  * it fits in the message.
  */
 bool kafka_can_be_request(const struct kafka_cursor *cursor);
+
+/* Returns whether the request at the cursor has an API key and version with a schema, whatever follows its ID. */
+bool kafka_has_known_type(const struct kafka_cursor *cursor);
 
 /*
  * Returns whether the cursor is at something that resembles a request header, regardless of its API key: a reasonable

@@ -135,10 +135,9 @@ static void track(struct kafka_history *history, struct kafka_connection *connec
         .bytes = {header + HEADER_SIZE, KAFKA_LENGTH_SIZE, size, size},
         .to_broker = is_request,
     };
-    int32_t correlation_id = (int32_t)kafka_load32(received.bytes.data + KAFKA_LENGTH_SIZE);
 
     received.pdu->exchange = is_request ? kafka_connection_add_request(connection, &now, &received.bytes)
-                                        : kafka_connection_match_response(connection, now.frame, correlation_id);
+                                        : kafka_connection_match_response(connection, now.frame, 0, &received.bytes);
     (void)kafka_track(history, history->scope, &received);
 }
 

@@ -3,7 +3,12 @@
 
 #include <string.h>
 
+#include "net/close.h"
+
 #define MAX_DELAY (30000 * KAFKA_MILLISECOND)
+
+/* TCP retransmits a damaged segment within this time. */
+#define MAX_RETRANSMISSION_DELAY (3000 * KAFKA_MILLISECOND)
 
 struct kafka_backlog {
     struct kafka_backlog *next;
@@ -17,6 +22,7 @@ struct kafka_backlog {
     size_t first;
     size_t count;
     bool allows_delay;
+    bool requires_proof;
     bool has_unlinked[2]; /* whether it has processed an unlinked name [0] or ID [1] */
 };
 
@@ -54,6 +60,33 @@ struct kafka_backlog *kafka_backlog_new(struct kafka_history *history, size_t in
 void kafka_backlog_allow_delay(struct kafka_backlog *backlog)
 {
     backlog->allows_delay = true;
+}
+
+void kafka_backlog_require_proof(struct kafka_backlog *backlog)
+{
+    backlog->requires_proof = true;
+}
+
+static bool is_proven(const struct kafka_accusation *accusation)
+{
+    const struct kafka_occurrence *occurrence = &accusation->occurrence;
+
+    return accusation->pdu == NULL ||
+           kafka_can_blame(occurrence->connection, accusation->kind, accusation->pdu, occurrence->exchange);
+}
+
+/* Returns whether the receiver may have dropped the bytes of an accusation, so that another copy may still follow. */
+static bool may_be_retransmitted(const struct kafka_accusation *accusation, const nstime_t *now)
+{
+    const struct kafka_occurrence *occurrence = &accusation->occurrence;
+    const struct kafka_tcp *tcp = accusation->pdu != NULL ? occurrence->connection->tcp : NULL;
+
+    if (tcp == NULL || !tcp->all->has_empty_segments || kafka_tcp_find_close(tcp).frame != 0) {
+        return false;
+    }
+    const struct kafka_tcp_flow *sender = accusation->pdu->to_broker ? tcp->client : kafka_tcp_peer(tcp->client);
+    bool is_acknowledged = sender->burst.frame > occurrence->at.frame || sender->acknowledged >= sender->sent.end;
+    return !is_acknowledged && kafka_time_between(&occurrence->at.time, now) < MAX_RETRANSMISSION_DELAY;
 }
 
 static bool is_linked(const struct kafka_topic *topic)
@@ -95,7 +128,9 @@ static void process_oldest(struct kafka_backlog *backlog)
         backlog->has_unlinked[topic->ref.is_id] = true;
         note_topic(backlog, topic->ref.is_id ? topic : NULL);
     }
-    backlog->process(backlog->state, input);
+    if (!backlog->requires_proof || is_proven((const struct kafka_accusation *)input)) {
+        backlog->process(backlog->state, input);
+    }
     backlog->first = (backlog->first + 1) % KAFKA_BACKLOG_SIZE;
     backlog->count--;
 }
@@ -114,12 +149,16 @@ void kafka_backlog_add(struct kafka_backlog *backlog, const void *input)
 
 /*
  * Returns whether to hold back the oldest input until its topic's ID and name are linked. That is needed only if both
- * unlinked forms occur, because state under one form is found through the link later.
+ * unlinked forms occur, because state under one form is found through the link later. An accusation waits for its
+ * proof instead.
  */
 static bool should_wait(const struct kafka_backlog *backlog, const nstime_t *now)
 {
     const struct kafka_topic *topic = unlinked_topic(oldest(backlog));
 
+    if (backlog->requires_proof) {
+        return may_be_retransmitted((const struct kafka_accusation *)oldest(backlog), now);
+    }
     return backlog->allows_delay && topic != NULL && backlog->has_unlinked[!topic->ref.is_id] &&
            kafka_time_between(&oldest(backlog)->at.time, now) < MAX_DELAY;
 }

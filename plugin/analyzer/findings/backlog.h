@@ -8,6 +8,7 @@
 
 #include "analyzer/findings/lru.h"
 #include "history/decoded.h"
+#include "history/violations/violation.h"
 
 /* An input is processed when this many have followed it, or for a report. */
 #define KAFKA_BACKLOG_SIZE 16384
@@ -29,6 +30,13 @@ struct kafka_occurrence kafka_occurrence_in(const struct kafka_decoded *message,
 /* Returns the occurrence of an event, which must have a sender. */
 struct kafka_occurrence kafka_occurrence_of(const struct kafka_event *event);
 
+/* An input that blames the sender of a message. */
+struct kafka_accusation {
+    struct kafka_occurrence occurrence;
+    const struct kafka_pdu *pdu; /* NULL in a log file */
+    enum kafka_violation_kind kind;
+};
+
 /*
  * Processes an input. The model and the connections may be ahead of it, so the input must carry whatever changes. It
  * may modify nothing but maps (lru.h), because a preview undoes only that.
@@ -43,6 +51,13 @@ struct kafka_backlog *kafka_backlog_new(struct kafka_history *history, size_t in
 
 /* Appends a copy of `input`. If the backlog is full, processes the oldest first. */
 void kafka_backlog_add(struct kafka_backlog *backlog, const void *input);
+
+/*
+ * Declares that each input starts with a struct kafka_accusation. It is then dropped unless kafka_can_blame() holds
+ * when its turn comes. Interim reports briefly hold it back until its bytes are acknowledged, because another copy of
+ * them may follow.
+ */
+void kafka_backlog_require_proof(struct kafka_backlog *backlog);
 
 /* Lets interim reports hold inputs back. Only for detectors that do not compare their state with the current time. */
 void kafka_backlog_allow_delay(struct kafka_backlog *backlog);

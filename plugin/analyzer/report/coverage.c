@@ -27,6 +27,8 @@ static const struct {
     [KAFKA_GAP_ONE_WAY_CONNECTIONS] = {"connection", "connections", true},
     [KAFKA_GAP_UNREAD_CONNECTIONS] = {"Kafka connection", "connections", true},
     [KAFKA_GAP_TLS_CONNECTIONS] = {"TLS connection", "connections", true},
+    [KAFKA_GAP_NONE_MESSAGES] = {"message", "messages", false},
+    [KAFKA_GAP_NONE_BYTES] = {"byte", "bytes", false},
 };
 
 /* Each problem continues the sentence "3 messages were" or "1 connection to port 9092 was". */
@@ -68,7 +70,7 @@ static const struct {
                                      "not read because one leg of a translated connection ends early",
                                      "keep the longer leg with " COPY_COMMAND,
                                      .is_minimum = true}},
-    [KAFKA_OMITTED_INCOMPLETE] = {KAFKA_GAP_UNREAD_MESSAGES,
+    [KAFKA_OMITTED_INCOMPLETE] = {KAFKA_GAP_NONE_MESSAGES,
                                   {.kind = "incomplete-messages",
                                    "incomplete when the connection ended",
                                    "see {option}",
@@ -108,6 +110,11 @@ static const struct {
                                 "skipped because no message was recognized there",
                                 "check {option}, and that kafka.tcp.ports lists the brokers' ports",
                                 .option = "-z expert"}},
+    [KAFKA_OMITTED_INVALID] = {KAFKA_GAP_NONE_BYTES,
+                               {.kind = "invalid-bytes",
+                                "skipped because of a protocol violation",
+                                "see {option}",
+                                .option = "-z kafka,findings"}},
     [KAFKA_OMITTED_ONE_WAY] = {KAFKA_GAP_ONE_WAY_CONNECTIONS,
                                {.kind = "one-direction",
                                 "captured in one direction only",
@@ -210,6 +217,12 @@ static bool is_empty(const struct kafka_coverage *coverage)
     return coverage->messages + before_resets.messages == 0 && !coverage->has_kafka && coverage->tunnel_count == 0;
 }
 
+bool kafka_has_missing_bytes(const struct kafka_coverage *coverage)
+{
+    return coverage->omitted[KAFKA_OMITTED_LOST].count > 0 || coverage->omitted[KAFKA_OMITTED_ONE_WAY].count > 0 ||
+           kafka_coverage_total(coverage, KAFKA_GAP_TRUNCATED_PACKETS) > 0;
+}
+
 /* Returns the warning of a kind, with the remedy that suits this capture. */
 static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct kafka_coverage *coverage,
                                            enum kafka_omitted_kind kind)
@@ -239,6 +252,9 @@ static struct kafka_warning select_warning(wmem_allocator_t *scope, const struct
                omitted[KAFKA_OMITTED_LOST].count + omitted[KAFKA_OMITTED_TRUNCATED].count > 0) {
         warning.kind = "reordered-with-gaps";
         warning.remedy = "use {option} and compare, because it drops everything after a missing or truncated segment";
+    } else if (kind == KAFKA_OMITTED_UNIDENTIFIED && !kafka_has_missing_bytes(coverage)) {
+        warning.problem = "not identified because no request matches";
+        warning.option = "-z expert";
     } else if (kind == KAFKA_OMITTED_EARLY && coverage->is_unsorted) {
         warning.remedy = "sort the capture by time with reordercap";
     } else if (kind == KAFKA_OMITTED_UNCHECKED && coverage->has_exported_pdus) {
@@ -481,6 +497,9 @@ void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent e
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
         warn_about_omission(warnings, scope, &coverage, kind);
     }
+    KAFKA_WARN(warnings, "conflicting-segments",
+               "{count} connection{|s} had different copies of a TCP segment, so invalid data there is not reported",
+               "check the network for damaged packets", .count = coverage.conflicts, .unit = "connections");
     KAFKA_WARN(warnings, "trial-limit",
                "{count} frame{|s} {was|were} not fully analyzed because the limit on trial parsing was reached",
                "inspect with {option}", .option = "-Y kafka.trial_limit", .count = coverage.untried_frames,

@@ -30,10 +30,16 @@ enum kafka_gap_class {
     KAFKA_GAP_ONE_WAY_CONNECTIONS,
     KAFKA_GAP_UNREAD_CONNECTIONS,
     KAFKA_GAP_TLS_CONNECTIONS,
+    /* These are no gaps, because the capture has all that was sent. */
+    KAFKA_GAP_NONE_MESSAGES,
+    KAFKA_GAP_NONE_BYTES,
 };
 
 /* Returns the sum of the omissions of one class. */
 uint64_t kafka_coverage_total(const struct kafka_coverage *coverage, enum kafka_gap_class gap);
+
+/* Returns whether the capture is known to lack or to have truncated any packets. */
+bool kafka_has_missing_bytes(const struct kafka_coverage *coverage);
 
 /* Returns "at least " if the total of KAFKA_GAP_UNREAD_MESSAGES is a lower bound, and otherwise "". */
 const char *kafka_unread_qualifier(const struct kafka_coverage *coverage);

@@ -63,8 +63,11 @@ static tap_packet_status add_time(void *data, packet_info *pinfo, epan_dissect_t
     for (const struct kafka_tapped *message = tapped; message != NULL; message = message->next) {
         const struct kafka_exchange *exchange = message->pdu->exchange;
         if (message->pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL && kafka_api_find(exchange->api_key) != NULL) {
-            add_srt_table_data(g_array_index(times->srt_array, srt_stat_table *, 0), exchange->api_key,
-                               &exchange->request_time, pinfo);
+            /* Wireshark measures up to this frame, which may follow the end of the response. */
+            const nstime_t elapsed = kafka_response_time(exchange, &pinfo->abs_ts);
+            nstime_t start;
+            nstime_delta(&start, &pinfo->abs_ts, &elapsed);
+            add_srt_table_data(g_array_index(times->srt_array, srt_stat_table *, 0), exchange->api_key, &start, pinfo);
         }
     }
     return TAP_PACKET_REDRAW;

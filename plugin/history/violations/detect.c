@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "history/violations/detect.h"
 
+#include "containers/hash.h"
 #include "containers/list.h"
 #include "history/close.h"
 #include "history/errors.h"
@@ -21,15 +22,38 @@
 /* What the checks have found in one message. */
 struct diagnosis {
     enum kafka_violation_kind kind;
+    const struct kafka_exchange *exchange; /* that it concerns, or NULL */
+    uint32_t overtaken_frame;              /* from kafka_connection_check_order() */
     struct kafka_clause defect;
     struct kafka_clause mistake;
     struct kafka_readings readings; /* of an invalid message */
 };
 
+static void store_violation(struct kafka_connection *connection, struct kafka_pdu *pdu,
+                            struct kafka_violation *violation)
+{
+    struct kafka_violations *violations = kafka_violations_of(connection);
+
+    if (violations->by_pdu == NULL) {
+        violations->by_pdu = wmem_map_new(connection->scope, kafka_direct_hash, g_direct_equal);
+        violations->first = violation;
+    }
+    wmem_map_insert(violations->by_pdu, pdu, violation);
+    pdu->has_violation = true;
+    /* The broker does not read a nested message, so that explains nothing on this connection. */
+    if (violation->kind != KAFKA_VIOLATION_NESTED) {
+        violations->unresolved = violation;
+    }
+}
+
+/* Stores and publishes a violation. Returns NULL instead if the bytes do not prove it. */
 static struct kafka_violation *add_violation(const struct kafka_history *history, struct kafka_connection *connection,
-                                             const struct kafka_pdu *pdu, const struct kafka_frame_time *now,
+                                             struct kafka_pdu *pdu, const struct kafka_frame_time *now,
                                              const struct diagnosis *diagnosis)
 {
+    if (!kafka_can_blame(connection, diagnosis->kind, pdu, diagnosis->exchange)) {
+        return NULL;
+    }
     struct kafka_violation *violation = wmem_new(connection->scope, struct kafka_violation);
     const struct kafka_identity *sender = kafka_connection_sender(connection, history->model, pdu->exchange);
 
@@ -38,14 +62,12 @@ static struct kafka_violation *add_violation(const struct kafka_history *history
         .by_client = pdu->to_broker,
         .at = *now,
         .client = kafka_violation_client(connection, pdu->exchange),
-        .exchange = pdu->exchange,
+        .pdu = pdu,
+        .exchange = diagnosis->exchange,
         .defect = kafka_store_clause(connection, &diagnosis->defect),
         .mistake = kafka_store_clause(connection, &diagnosis->mistake),
     };
-    /* The broker does not read a nested message, so that explains nothing on this connection. */
-    if (diagnosis->kind != KAFKA_VIOLATION_NESTED) {
-        kafka_violations_of(connection)->unresolved = violation;
-    }
+    store_violation(connection, pdu, violation);
     if (!kafka_tcp_is_copy(connection->tcp)) {
         const struct kafka_event event = {KAFKA_EVENT_PROTOCOL_VIOLATED, *now, .connection = connection,
                                           .sender = sender, .violation = violation};
@@ -58,13 +80,6 @@ static struct kafka_violation *add_violation(const struct kafka_history *history
 static bool speaks_kafka(const struct kafka_connection *connection, bool to_broker)
 {
     return connection->has_valid_request && (to_broker || connection->has_valid_response);
-}
-
-static bool has_known_version(const struct kafka_exchange *exchange)
-{
-    const struct kafka_api *api = exchange != NULL ? kafka_api_find(exchange->api_key) : NULL;
-
-    return api != NULL && kafka_versions_has(api->request->versions, exchange->api_version);
 }
 
 static struct kafka_readings find_readings(const struct kafka_decoded *message, const struct kafka_cursor *bytes)
@@ -83,7 +98,7 @@ static bool check_length(const struct kafka_decoded *message, const struct kafka
     int32_t declared;
     bool is_wrong = kafka_peek_length(bytes, &declared) && (uint32_t)declared != pdu->size - KAFKA_LENGTH_SIZE;
 
-    if (!is_wrong || !pdu->is_intact || !has_known_version(message->exchange)) {
+    if (!is_wrong) {
         return false;
     }
     diagnosis->kind = KAFKA_VIOLATION_LENGTH;
@@ -100,7 +115,7 @@ static bool check_unpaired(const struct kafka_decoded *message, const struct kaf
     struct kafka_connection *connection = message->connection;
     const struct kafka_pdu *pdu = message->pdu;
 
-    if (!pdu->is_intact || !connection->has_valid_request) {
+    if (!connection->has_valid_request) {
         return false;
     }
     if (!pdu->to_broker && kafka_need(bytes, KAFKA_RESPONSE_FIXED_SIZE) == KAFKA_OK) {
@@ -119,7 +134,7 @@ static bool check_unpaired(const struct kafka_decoded *message, const struct kaf
     diagnosis->kind = KAFKA_VIOLATION_NO_MESSAGE;
     kafka_clause_append(&diagnosis->defect, "The length is %u, which is too short for a header",
                         (unsigned)kafka_declared_remaining(bytes));
-    return !may_be_token && speaks_kafka(connection, pdu->to_broker);
+    return !may_be_token;
 }
 
 static bool check_pairing(const struct kafka_decoded *message, const struct kafka_cursor *bytes,
@@ -146,14 +161,16 @@ bool kafka_has_invalid_header(const struct kafka_decoded *message, const struct 
     if (message->info.body.message != NULL || message->exchange == NULL || bytes->captured < bytes->limit) {
         return false;
     }
-    if (has_known_version(message->exchange)) {
+    if (kafka_has_known_version(message->exchange)) {
         return true;
     }
     /* The fields up to the client ID are the same for APIs and versions that this plugin does not know. */
     if (!message->info.is_request || kafka_read_request_header(&cursor, &header) != KAFKA_OK) {
         return false;
     }
-    return header.api_version < 0 || header.client_id_status != KAFKA_OK;
+    /* A client may send any version of ApiVersions to learn which ones the broker supports (KIP-511). */
+    bool has_bad_version = header.api_version < 0 && header.api_key != KAFKA_API_API_VERSIONS;
+    return has_bad_version || header.client_id_status != KAFKA_OK;
 }
 
 static bool check_header(const struct kafka_decoded *message, const struct kafka_cursor *bytes,
@@ -161,7 +178,7 @@ static bool check_header(const struct kafka_decoded *message, const struct kafka
 {
     bool is_header_invalid = message->pdu->is_invalid && message->info.body.message == NULL;
 
-    if (!is_header_invalid || !message->pdu->is_intact) {
+    if (!is_header_invalid) {
         return false;
     }
     diagnosis->kind = KAFKA_VIOLATION_MALFORMED;
@@ -169,18 +186,6 @@ static bool check_header(const struct kafka_decoded *message, const struct kafka
     diagnosis->mistake = diagnosis->readings.mistake;
     return message->connection->has_valid_request || kafka_request_has_client_id(bytes) ||
            !kafka_clause_is_empty(&diagnosis->mistake);
-}
-
-/* Returns whether the parse of a body fails, and no gap can have misframed it or paired it with the wrong request. */
-static bool fails_for_certain(const struct kafka_decoded *message)
-{
-    const struct kafka_exchange *exchange = message->exchange;
-
-    if (!message->is_malformed || exchange->may_be_misframed) {
-        return false;
-    }
-    return message->info.is_request ||
-           (exchange->is_consecutive && !kafka_has_drops_since(exchange, message->connection));
 }
 
 static bool is_all_zeros(const uint8_t *bytes, size_t size)
@@ -227,9 +232,6 @@ static bool check_body(const struct kafka_decoded *message, const struct kafka_c
     if (!message->pdu->is_invalid || body.message == NULL) {
         return false;
     }
-    if (!message->pdu->is_intact && !fails_for_certain(message)) {
-        return false;
-    }
     /* kafka_track() has hidden the values of a malformed body from the trackers, by truncating it. */
     body.cursor.captured = bytes->captured;
     const struct kafka_defect defect = kafka_find_defect(&body);
@@ -254,7 +256,7 @@ static bool check_response_version(const struct kafka_decoded *message, struct d
     const struct kafka_body *body = &message->info.body;
     bool has_other_version = body->message != NULL && body->version != message->exchange->api_version;
 
-    if (!has_other_version || !message->pdu->is_intact || !has_known_version(message->exchange)) {
+    if (!has_other_version) {
         return false;
     }
     if (kafka_contents(message)->error == KAFKA_ERROR_UNSUPPORTED_VERSION) {
@@ -266,13 +268,49 @@ static bool check_response_version(const struct kafka_decoded *message, struct d
     return true;
 }
 
-static bool check_order(const struct kafka_decoded *message, struct diagnosis *diagnosis)
+static bool check_order(struct diagnosis *diagnosis)
 {
-    if (message->info.is_request || message->exchange->overtaken_frame == 0) {
+    if (diagnosis->overtaken_frame == 0) {
         return false;
     }
     diagnosis->kind = KAFKA_VIOLATION_OUT_OF_ORDER;
     kafka_clause_append(&diagnosis->mistake, "the broker answered a later request first");
+    return true;
+}
+
+/* Returns the request before that of `exchange` that expects a response, or NULL. */
+static const struct kafka_exchange *find_previous(const struct kafka_exchange *exchange)
+{
+    const struct kafka_exchange *previous = exchange->earlier;
+
+    while (previous != NULL && !previous->expects_response) {
+        previous = previous->earlier;
+    }
+    return previous;
+}
+
+static bool check_skipped(const struct kafka_decoded *message, struct diagnosis *diagnosis)
+{
+    const struct kafka_exchange *exchange = message->exchange;
+
+    if (message->info.is_request || !exchange->follows_gap || exchange->is_late) {
+        return false;
+    }
+    const struct kafka_exchange *skipped = find_previous(exchange);
+    if (skipped == NULL || skipped->is_invalid || kafka_api_find(skipped->api_key) == NULL) {
+        return false;
+    }
+    /* An invalid response since then may have been meant for that request. */
+    const struct kafka_violations *violations = message->connection->violations;
+    const struct kafka_violation *latest = violations != NULL ? violations->unresolved : NULL;
+    bool may_be_answer = latest != NULL && !latest->by_client && latest->exchange == NULL;
+    if (may_be_answer && latest->at.frame > skipped->request_frame) {
+        return false;
+    }
+    diagnosis->kind = KAFKA_VIOLATION_SKIPPED;
+    diagnosis->exchange = skipped;
+    kafka_clause_append(&diagnosis->mistake, "the broker did not answer an earlier %s request",
+                        kafka_api_find(skipped->api_key)->name);
     return true;
 }
 
@@ -283,7 +321,7 @@ static bool check_nested(const struct kafka_decoded *message, struct diagnosis *
     bool may_have_nested =
         message->info.is_request && (api_key == KAFKA_API_JOIN_GROUP || api_key == KAFKA_API_SYNC_GROUP);
 
-    if (!may_have_nested || !message->pdu->is_intact || message->info.body.message == NULL) {
+    if (!may_have_nested || message->info.body.message == NULL) {
         return false;
     }
     const struct kafka_group_exchange *use = kafka_exchange_state(message)->group;
@@ -292,19 +330,42 @@ static bool check_nested(const struct kafka_decoded *message, struct diagnosis *
     return !kafka_clause_is_empty(&diagnosis->mistake);
 }
 
-/* Only as the first bytes of a connection may a raw token replace SaslHandshake (KIP-43). */
-static bool check_token(const struct kafka_decoded *message, struct diagnosis *diagnosis)
+static bool is_handshake(const struct kafka_exchange *exchange, int16_t version)
+{
+    return exchange != NULL && exchange->api_key == KAFKA_API_SASL_HANDSHAKE && exchange->api_version == version;
+}
+
+/*
+ * A raw token follows SaslHandshake v0, but not v1 (KIP-152). Only as the first bytes of a connection may it replace
+ * the handshake (KIP-43).
+ */
+static bool check_raw_token(const struct kafka_decoded *message, struct diagnosis *diagnosis)
 {
     const struct kafka_connection *connection = message->connection;
-    const struct kafka_pdu *pdu = message->pdu;
-    bool follows_request = pdu->to_broker && connection->has_valid_request;
     bool has_handshake = kafka_connection_versions(connection, KAFKA_API_SASL_HANDSHAKE, UINT32_MAX) != 0;
 
-    if (!pdu->is_intact || !follows_request || has_handshake) {
+    if (!message->pdu->to_broker || !connection->has_valid_request) {
         return false;
     }
-    diagnosis->kind = KAFKA_VIOLATION_NO_MESSAGE;
-    kafka_clause_append(&diagnosis->mistake, "%s", KAFKA_SASL_HANDSHAKE_RULE);
+    diagnosis->kind = KAFKA_VIOLATION_TOKEN;
+    if (!has_handshake) {
+        kafka_clause_append(&diagnosis->mistake, "a SaslHandshake request must precede the SASL token");
+    } else if (is_handshake(connection->last_request, 1)) {
+        kafka_clause_append(&diagnosis->mistake,
+                            "after SaslHandshake v1, the token must be in a SaslAuthenticate request");
+    }
+    return !kafka_clause_is_empty(&diagnosis->mistake);
+}
+
+static bool check_wrapped_token(const struct kafka_decoded *message, struct diagnosis *diagnosis)
+{
+    bool is_wrapped = message->info.is_request && message->info.api_key == KAFKA_API_SASL_AUTHENTICATE;
+
+    if (!is_wrapped || !is_handshake(message->exchange->earlier, 0)) {
+        return false;
+    }
+    diagnosis->kind = KAFKA_VIOLATION_TOKEN;
+    kafka_clause_append(&diagnosis->mistake, "after SaslHandshake v0, the token must be sent without SaslAuthenticate");
     return true;
 }
 
@@ -313,15 +374,15 @@ static bool find_violation(const struct kafka_decoded *message, const struct kaf
                            struct diagnosis *diagnosis)
 {
     if (message->pdu->kind == KAFKA_PDU_SASL_TOKEN) {
-        return check_token(message, diagnosis);
+        return check_raw_token(message, diagnosis);
     }
     if (message->exchange == NULL) {
         return check_unpaired(message, bytes, diagnosis);
     }
     return check_pairing(message, bytes, diagnosis) || check_header(message, bytes, diagnosis) ||
            check_body(message, bytes, diagnosis) || check_length(message, bytes, diagnosis) ||
-           check_response_version(message, diagnosis) || check_order(message, diagnosis) ||
-           check_nested(message, diagnosis);
+           check_response_version(message, diagnosis) || check_order(diagnosis) || check_nested(message, diagnosis) ||
+           check_wrapped_token(message, diagnosis) || check_skipped(message, diagnosis);
 }
 
 /* Returns the first error of a response that an invalid request may cause by itself, or 0. */
@@ -371,8 +432,10 @@ static void track_valid_message(const struct kafka_decoded *message)
 
     if (!message->info.is_request) {
         connection->has_valid_response = true;
-    } else if (message->info.body.message != NULL && !message->is_malformed) {
-        connection->has_valid_request = true;
+    } else if (message->info.body.message != NULL) {
+        connection->has_valid_request |= !message->is_malformed;
+    } else {
+        connection->has_valid_request |= message->info.api_key == KAFKA_API_API_VERSIONS;
     }
     if (unresolved == NULL) {
         return;
@@ -384,31 +447,63 @@ static void track_valid_message(const struct kafka_decoded *message)
     }
 }
 
+/*
+ * Returns whether a message was surely framed and paired correctly, although the capture may have started late or has
+ * been out of order.
+ */
+static bool is_certain(const struct kafka_decoded *message)
+{
+    const struct kafka_connection *connection = message->connection;
+    const struct kafka_exchange *exchange = message->exchange;
+
+    if (exchange == NULL || exchange->may_be_misframed) {
+        return false;
+    }
+    /* Exported PDUs have no TCP header, but each is a whole message. */
+    bool may_have_gaps = kafka_may_lack_messages(connection, true) || kafka_may_lack_messages(connection, false);
+    if (connection->tcp != NULL && may_have_gaps) {
+        return false;
+    }
+    return message->info.is_request || (exchange->is_consecutive && !connection->repeats_ids);
+}
+
+/* Sets the flags by which the tree shows a violation. */
+static void mark_violation(struct kafka_pdu *pdu, const struct diagnosis *diagnosis)
+{
+    if (diagnosis->kind == KAFKA_VIOLATION_UNMATCHED) {
+        pdu->has_wrong_id = true;
+    }
+    if (diagnosis->overtaken_frame != 0 && pdu->is_intact) {
+        pdu->exchange->overtaken_frame = diagnosis->overtaken_frame;
+    }
+}
+
 void kafka_violations_track(const struct kafka_decoded *message, struct kafka_pdu *pdu,
                             const struct kafka_cursor *bytes)
 {
-    struct diagnosis diagnosis = {0};
+    struct kafka_connection *connection = message->connection;
+    struct diagnosis diagnosis = {.exchange = message->exchange};
 
-    kafka_trials_begin(&message->connection->trials);
-    if (pdu->is_invalid && has_known_version(message->exchange)) {
+    if (pdu->kind == KAFKA_PDU_RESPONSE && message->exchange != NULL && message->exchange->expects_response) {
+        diagnosis.overtaken_frame = kafka_connection_check_order(connection, pdu);
+    }
+    if (pdu->is_invalid && pdu->to_broker && message->exchange != NULL) {
+        message->exchange->is_invalid = true;
+    }
+    pdu->is_certain = pdu->is_invalid && is_certain(message);
+    bool is_reliable = kafka_is_reliable(connection, pdu);
+    kafka_trials_begin(&connection->trials);
+    if (is_reliable && pdu->is_invalid && kafka_has_known_version(message->exchange)) {
         diagnosis.readings = find_readings(message, bytes);
         pdu->has_readings = diagnosis.readings.count > 0;
     }
-    bool is_violation = find_violation(message, bytes, &diagnosis);
-    (void)kafka_connection_end_trials(message->connection, pdu->frame);
-    if (!is_violation) {
-        if (message->exchange != NULL) {
-            track_valid_message(message);
-        }
-        return;
+    bool is_suspect = is_reliable && find_violation(message, bytes, &diagnosis);
+    (void)kafka_connection_end_trials(connection, pdu->frame);
+    if (is_suspect && add_violation(message->history, connection, pdu, &message->info.at, &diagnosis) != NULL) {
+        mark_violation(pdu, &diagnosis);
+    } else if (message->exchange != NULL) {
+        track_valid_message(message);
     }
-    if (pdu->kind == KAFKA_PDU_SASL_TOKEN) {
-        pdu->is_invalid = true;
-    }
-    if (diagnosis.kind == KAFKA_VIOLATION_UNMATCHED) {
-        pdu->has_wrong_id = true;
-    }
-    (void)add_violation(message->history, message->connection, pdu, &message->info.at, &diagnosis);
 }
 
 bool kafka_lacks_length(const struct kafka_connection *connection, bool to_broker, const struct kafka_cursor *bytes)
@@ -441,7 +536,11 @@ static bool may_be_valid(const struct kafka_connection *connection, const struct
     if (pdu->kind == KAFKA_PDU_BAD_LENGTH) {
         return kafka_can_be_request(&cursor);
     }
-    return kafka_read_request_header(&cursor, &header) != KAFKA_OK || header.client_id_status == KAFKA_OK;
+    if (kafka_read_request_header(&cursor, &header) != KAFKA_OK) {
+        return true;
+    }
+    bool fits_length = header.client_id.length <= (size_t)length;
+    return header.client_id_status == KAFKA_OK || (header.client_id_status == KAFKA_TRUNCATED && fits_length);
 }
 
 static bool check_non_message(const struct kafka_connection *connection, const struct kafka_pdu *pdu,
@@ -463,8 +562,7 @@ void kafka_violations_track_non_message(const struct kafka_history *history, str
     bool may_be_token = connection->sasl_tokens || connection->sasl_handshake_pending;
     struct diagnosis diagnosis = {0};
 
-    if (!may_be_token && check_non_message(connection, pdu, bytes, &diagnosis)) {
-        pdu->is_invalid = true;
+    if (kafka_is_reliable(connection, pdu) && !may_be_token && check_non_message(connection, pdu, bytes, &diagnosis)) {
         kafka_violations_of(connection)->non_message = add_violation(history, connection, pdu, now, &diagnosis);
     }
 }

@@ -19,8 +19,8 @@ void kafka_violations_track(const struct kafka_decoded *message, struct kafka_pd
 bool kafka_lacks_length(const struct kafka_connection *connection, bool to_broker, const struct kafka_cursor *bytes);
 
 /*
- * Checks bytes at which a message had to start on an intact connection, but does not. The caller has ruled out other
- * protocols. `bytes` is positioned at the first byte. Sets pdu->is_invalid if they are a violation.
+ * Checks bytes in which no message starts. The caller has ruled out other protocols. `bytes` is positioned at the first
+ * byte.
  */
 void kafka_violations_track_non_message(const struct kafka_history *history, struct kafka_connection *connection,
                                         struct kafka_pdu *pdu, const struct kafka_frame_time *now,

@@ -3,6 +3,7 @@
 
 #include "history/authentications.h"
 #include "net/close.h"
+#include "net/track/conflicts.h"
 #include "wire/fit.h"
 #include "wire/mistakes/length.h"
 
@@ -15,6 +16,71 @@
 
 /* While a longer message arrives, it is examined only when its size has doubled. */
 #define MAX_ALWAYS_EXAMINED 16384
+
+bool kafka_is_reliable(const struct kafka_connection *connection, const struct kafka_pdu *pdu)
+{
+    return (pdu->is_intact || pdu->is_certain) && !kafka_has_conflict(connection->tcp, pdu->frame);
+}
+
+/* Returns whether a violation rests on more than the header fields that all APIs and versions share. */
+static bool needs_schema(enum kafka_violation_kind kind, const struct kafka_pdu *pdu)
+{
+    switch (kind) {
+    case KAFKA_VIOLATION_UNMATCHED:
+    case KAFKA_VIOLATION_OUT_OF_ORDER:
+    case KAFKA_VIOLATION_NO_MESSAGE:
+        return false;
+    case KAFKA_VIOLATION_MALFORMED:
+        return !pdu->is_invalid;
+    default:
+        return true;
+    }
+}
+
+bool kafka_can_blame(const struct kafka_connection *connection, enum kafka_violation_kind kind,
+                     const struct kafka_pdu *pdu, const struct kafka_exchange *exchange)
+{
+    if (kafka_has_conflict(connection->tcp, pdu->frame)) {
+        return false;
+    }
+    if (exchange != NULL && !kafka_has_known_version(exchange) && needs_schema(kind, pdu)) {
+        return false;
+    }
+    switch (kind) {
+    case KAFKA_VIOLATION_BATCH:
+        /* A batch has its own length and checksum, so bytes that are missing elsewhere do not matter. */
+        return true;
+    case KAFKA_VIOLATION_MALFORMED:
+        /* A body whose parse fails does not depend on what preceded the capture. */
+        return pdu->is_intact || (pdu->is_certain && pdu->valid_size != 0);
+    case KAFKA_VIOLATION_SKIPPED:
+        /* If the response has followed after all, it is a violation of the order instead. */
+        return pdu->is_intact && exchange != NULL && exchange->response_frame == 0;
+    default:
+        return pdu->is_intact;
+    }
+}
+
+/* Returns a violation, which may be NULL, unless later packets have retracted it. */
+static const struct kafka_violation *if_proven(const struct kafka_connection *connection,
+                                               const struct kafka_violation *violation)
+{
+    bool is_proven =
+        violation != NULL && kafka_can_blame(connection, violation->kind, violation->pdu, violation->exchange);
+
+    return is_proven ? violation : NULL;
+}
+
+const struct kafka_violation *kafka_find_violation(const struct kafka_connection *connection,
+                                                   const struct kafka_pdu *pdu)
+{
+    return pdu->has_violation ? if_proven(connection, wmem_map_lookup(connection->violations->by_pdu, pdu)) : NULL;
+}
+
+bool kafka_has_violations(const struct kafka_connection *connection)
+{
+    return connection->violations != NULL && if_proven(connection, connection->violations->first) != NULL;
+}
 
 struct kafka_violations *kafka_violations_of(struct kafka_connection *connection)
 {
@@ -122,6 +188,7 @@ static struct kafka_overlong describe_overlong(const struct kafka_connection *co
         .authentication = is_sasl ? kafka_authentications_count(connection->authentications) : 0,
         .kind = to_broker ? KAFKA_PDU_REQUEST : KAFKA_PDU_RESPONSE,
         .to_broker = to_broker,
+        .is_intact = true,
         .has_wrong_length = is_complete,
         .may_echo_secrets = !to_broker && exchange != NULL && exchange->has_unknown_secrets,
         .has_doubtful_client_id = to_broker && kafka_connection_doubts_client_id(connection, bytes),
@@ -250,7 +317,8 @@ const struct kafka_overlong *kafka_find_overlong(const struct kafka_connection *
     check->overlong.pdu.size = pending.length;
     check->overlong.pdu.frame = pending.at.frame;
     check->overlong.violation.at = pending.at;
-    return &check->overlong;
+    check->overlong.violation.pdu = &check->overlong.pdu;
+    return if_proven(connection, &check->overlong.violation) != NULL ? &check->overlong : NULL;
 }
 
 const struct kafka_violation *kafka_unresolved_violation(const struct kafka_connection *connection)
@@ -263,7 +331,7 @@ const struct kafka_violation *kafka_unresolved_violation(const struct kafka_conn
     if (overlong != NULL) {
         return &overlong->violation;
     }
-    return connection->violations != NULL ? connection->violations->unresolved : NULL;
+    return connection->violations != NULL ? if_proven(connection, connection->violations->unresolved) : NULL;
 }
 
 bool kafka_is_effect_of_violation(const struct kafka_connection *connection, const struct kafka_exchange *exchange,
@@ -289,6 +357,10 @@ const char *kafka_violation_name(const struct kafka_violation *violation)
         return "a response to acks=0";
     case KAFKA_VIOLATION_OUT_OF_ORDER:
         return "a response out of order";
+    case KAFKA_VIOLATION_SKIPPED:
+        return "a skipped response";
+    case KAFKA_VIOLATION_TOKEN:
+        return "a SASL token that was not allowed";
     default:
         break;
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A violation is invalid traffic that is its sender's fault rather than the capture's (kafka_connection.is_intact).
+ * A violation is invalid traffic that is its sender's fault rather than the capture's. kafka_can_blame() decides that.
  *
  * The latest violation of a connection stays unresolved until an exchange succeeds after it. Until then, it explains
  * why requests are unanswered and why the connection ends: close.h and the findings offer no other reason.
@@ -12,9 +12,8 @@
 #include "net/reassembly.h"
 #include "wire/mistakes/mistake.h"
 
-/* Clauses on mistakes that both the tree and the findings name. */
-#define KAFKA_ACKS_ZERO_RULE      "a Produce request with acks=0 must not get a response"
-#define KAFKA_SASL_HANDSHAKE_RULE "a SaslHandshake request must precede the SASL token"
+/* A clause on a mistake that both the tree and the findings name. */
+#define KAFKA_ACKS_ZERO_RULE "a Produce request with acks=0 must not get a response"
 
 enum kafka_violation_kind {
     KAFKA_VIOLATION_LENGTH,       /* the length prefix does not fit the message */
@@ -23,7 +22,10 @@ enum kafka_violation_kind {
     KAFKA_VIOLATION_UNMATCHED,    /* a response matches no pending request */
     KAFKA_VIOLATION_ACKS_ZERO,    /* a response to a Produce request with acks=0 */
     KAFKA_VIOLATION_OUT_OF_ORDER, /* a response follows that to a later request */
+    KAFKA_VIOLATION_SKIPPED,      /* a response follows a request that has none; the exchange is that request's */
     KAFKA_VIOLATION_NO_MESSAGE,   /* bytes that are no message */
+    KAFKA_VIOLATION_TOKEN,        /* a SASL token is in a form that the handshake does not allow */
+    KAFKA_VIOLATION_BATCH,        /* only the detectors read batches, so they find these */
     KAFKA_VIOLATION_KINDS,
 };
 
@@ -31,6 +33,7 @@ struct kafka_violation {
     enum kafka_violation_kind kind;
     bool by_client;
     struct kafka_frame_time at;
+    const struct kafka_pdu *pdu;
     const struct kafka_client *client;     /* of the connection, whoever the sender is; NULL if unknown */
     const struct kafka_exchange *exchange; /* or NULL */
     const char *defect;                    /* a clause on what is invalid, or NULL */
@@ -49,10 +52,31 @@ struct kafka_overlong {
 
 /* The state of a connection. */
 struct kafka_violations {
+    wmem_map_t *by_pdu;                    /* struct kafka_pdu → struct kafka_violation; NULL before the first */
+    struct kafka_violation *first;         /* or NULL */
     struct kafka_violation *unresolved;    /* or NULL */
     struct kafka_violation *non_message;   /* for bytes that are no message, after which the connection is not intact */
     struct kafka_pending_check *checks[2]; /* defined in violation.c; indexed like kafka_connection.streams, or NULL */
 };
+
+/* Returns whether the bytes of a PDU are those that were sent, and were surely framed and paired correctly. */
+bool kafka_is_reliable(const struct kafka_connection *connection, const struct kafka_pdu *pdu);
+
+/*
+ * Returns whether the bytes prove a violation of `kind` that shows in `pdu`. They do not if some may be missing or
+ * wrong, or if the violation rests on the fields of an unknown API or version. `exchange` may be NULL.
+ *
+ * Every violation must pass this, and later packets may retract a positive answer. So ask again before showing one.
+ */
+bool kafka_can_blame(const struct kafka_connection *connection, enum kafka_violation_kind kind,
+                     const struct kafka_pdu *pdu, const struct kafka_exchange *exchange);
+
+/* Returns the violation in a PDU according to the packets so far, or NULL. Any pass. */
+const struct kafka_violation *kafka_find_violation(const struct kafka_connection *connection,
+                                                   const struct kafka_pdu *pdu);
+
+/* Returns whether a connection has had a violation according to the packets so far. Any pass. */
+bool kafka_has_violations(const struct kafka_connection *connection);
 
 /* Returns the state of a connection, which it allocates on first use. */
 struct kafka_violations *kafka_violations_of(struct kafka_connection *connection);

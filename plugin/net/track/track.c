@@ -60,6 +60,7 @@ static void track_payload(struct kafka_tcp_flow *flow, const struct kafka_tcp_se
         /* Mark the segment as late, unless it overlaps only the byte of a rejected window probe. */
         if (flow->probe_end != flow->sent.end || span.start + 1 != flow->probe_end) {
             kafka_ranges_add(&flow->defects.late, scope, span);
+            flow->defects.late_frame = segment->at.frame;
         }
     } else if (segment->length == 1 && peer->window.zero_since.frame != 0) {
         flow->probe_end = span.end;

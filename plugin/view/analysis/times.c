@@ -3,6 +3,8 @@
 
 #include "view/analysis/times.h"
 
+#include "history/violations/violation.h"
+#include "view/packet.h"
 #include <inttypes.h>
 
 #include "history/slow_reason.h"
@@ -60,13 +62,20 @@ static void show_part(struct kafka_show *show, proto_tree *tree, int hf, int64_t
     }
 }
 
+/* Returns whether the broker is proven to have sent a response after that to a later request. */
+static bool is_out_of_order(packet_info *pinfo, const struct kafka_pdu *pdu)
+{
+    return pdu->exchange->overtaken_frame != 0 &&
+           kafka_can_blame(kafka_connection_get(pinfo), KAFKA_VIOLATION_OUT_OF_ORDER, pdu, pdu->exchange);
+}
+
 void kafka_times_show(struct kafka_show *show, proto_item *time_item, const struct kafka_exchange *exchange,
                       const nstime_t *elapsed)
 {
     const struct kafka_times times = kafka_times_get(exchange);
     proto_tree *tree = time_item != NULL ? proto_item_add_subtree(time_item, ett_time) : show->tree;
 
-    if (exchange->overtaken_frame != 0) {
+    if (is_out_of_order(show->pinfo, show->pdu)) {
         kafka_expert_add_format(
             show->pinfo, show->item, &ei_out_of_order,
             "The broker must respond in request order, but responded to a later request in frame %u",
@@ -100,17 +109,16 @@ void kafka_times_show(struct kafka_show *show, proto_item *time_item, const stru
     show_part(show, tree, hf_arrival, times.request_transfer, 0, 0);
 }
 
-void kafka_times_append_slow_reason(struct kafka_text *text, packet_info *pinfo, const struct kafka_exchange *exchange)
+void kafka_times_append_slow_reason(struct kafka_text *text, packet_info *pinfo, const struct kafka_pdu *pdu)
 {
-    const struct kafka_times times = kafka_times_get(exchange);
+    const struct kafka_times times = kafka_times_get(pdu->exchange);
     int64_t threshold = kafka_options().slow_response * (NANOSECONDS_PER_SECOND / 1000);
-    nstime_t elapsed;
+    const nstime_t elapsed = kafka_response_time(pdu->exchange, &pinfo->abs_ts);
 
-    if (exchange->overtaken_frame != 0) {
+    if (is_out_of_order(pinfo, pdu)) {
         kafka_text_begin(text);
         kafka_text_string(text, ", out of order");
     }
-    nstime_delta(&elapsed, &pinfo->abs_ts, &exchange->request_time);
     if (threshold != 0 && kafka_times_busy(&times, &elapsed) >= threshold) {
         kafka_text_begin(text);
         kafka_text_string(text, ", ");

@@ -21,7 +21,7 @@ void kafka_times_show(struct kafka_show *show, proto_item *time_item, const stru
  * Appends the main cause of delay to a response's Info text if the response time, excluding intentional waits, reaches
  * the slow_response preference.
  */
-void kafka_times_append_slow_reason(struct kafka_text *text, packet_info *pinfo, const struct kafka_exchange *exchange);
+void kafka_times_append_slow_reason(struct kafka_text *text, packet_info *pinfo, const struct kafka_pdu *pdu);
 
 /* Adds an expert info if the throttle time in `leaf` is positive. `item` is the leaf's item, or NULL. */
 void kafka_times_explain_throttling(struct kafka_show *show, proto_item *item, const struct kafka_leaf *leaf);

@@ -4,6 +4,7 @@
 #include "view/analysis/unanswered.h"
 
 #include "history/close.h"
+#include "history/unfinished.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
@@ -17,6 +18,7 @@ static int hf_end_frame = -1;
 static int hf_end_time = -1;
 
 static expert_field ei_not_captured = EI_INIT;
+static expert_field ei_passed_over = EI_INIT;
 static expert_field ei_not_decrypted = EI_INIT;
 static expert_field ei_after_idle = EI_INIT;
 static expert_field ei_unacknowledged = EI_INIT;
@@ -107,6 +109,9 @@ void kafka_unanswered_show(struct kafka_show *show)
     case KAFKA_UNANSWERED_NOT_CAPTURED:
         kafka_expert_add(show->pinfo, item, &ei_not_captured);
         break;
+    case KAFKA_UNANSWERED_PASSED_OVER:
+        kafka_expert_add(show->pinfo, item, &ei_passed_over);
+        break;
     case KAFKA_UNANSWERED_NOT_DECRYPTED:
         kafka_expert_add(show->pinfo, item, &ei_not_decrypted);
         break;
@@ -149,6 +154,29 @@ void kafka_unanswered_show_rejection(struct kafka_show *show)
     }
 }
 
+/* Describes an incomplete response to the request being shown, which started after `elapsed`. */
+static const char *describe_partial(const struct kafka_show *show, uint32_t length, const nstime_t *elapsed)
+{
+    const struct kafka_connection *connection = kafka_connection_get(show->pinfo);
+    wmem_allocator_t *pool = show->pinfo->pool;
+    struct kafka_unfinished unfinished;
+    const char *rest;
+
+    if (!kafka_find_unfinished(connection, show->pdu->exchange, &unfinished)) {
+        rest = "the rest was not captured";
+    } else if (unfinished.has_stopped) {
+        const char *causes = ". The rest was never sent: the broker stalled, or the length is wrong";
+        return wmem_strdup_printf(pool, "%s%s", kafka_describe_unfinished(pool, &unfinished),
+                                  unfinished.is_unsent ? causes : "");
+    } else if (kafka_tcp_close_info(connection).frame != 0) {
+        rest = "the connection ended during it";
+    } else {
+        rest = "the capture ends during it";
+    }
+    return wmem_strdup_printf(pool, "a response of %" PRIu32 " bytes started after %.3f ms; %s", length,
+                              nstime_to_msec(elapsed), rest);
+}
+
 void kafka_unanswered_show_partial(struct kafka_show *show, const struct kafka_partial_response *partial)
 {
     nstime_t elapsed;
@@ -157,10 +185,8 @@ void kafka_unanswered_show_partial(struct kafka_show *show, const struct kafka_p
     proto_item_set_generated(item);
     nstime_delta(&elapsed, &partial->time, &show->pinfo->abs_ts);
     kafka_generate_time(show, show->tree, hf_partial_time, 0, 0, &elapsed);
-    kafka_expert_add_format(show->pinfo, item, &ei_partial,
-                            "Partial response: a response of %" PRIu32
-                            " bytes started after %.3f ms; the rest was not captured",
-                            partial->length, nstime_to_msec(&elapsed));
+    kafka_expert_add_format(show->pinfo, item, &ei_partial, "Partial response: %s",
+                            describe_partial(show, partial->length, &elapsed));
 }
 
 /* Returns the milliseconds from the request to the connection's end, or 0 if below the slow threshold. */
@@ -220,10 +246,10 @@ void kafka_unanswered_register(int proto)
           "The request has no response and its connection is still open at the end of the capture", HFILL}},
         {&hf_partial_length,
          {"Partial Response Length", "kafka.partial_response.length", FT_UINT32, BASE_DEC, NULL, 0,
-          "Declared length of a response of which only the start was captured", HFILL}},
+          "Declared length of an incomplete response", HFILL}},
         {&hf_partial_time,
          {"Time to Partial Response", "kafka.partial_response.time", FT_RELATIVE_TIME, BASE_NONE, NULL, 0,
-          "Time from the request to the start of its partially captured response", HFILL}},
+          "Time from the request to the start of its incomplete response", HFILL}},
         {&hf_end_frame,
          {"Connection Ended in Frame", "kafka.connection_end.frame", FT_FRAMENUM, BASE_NONE, NULL, 0,
           "Frame in which the connection of an unanswered request was closed or reset", HFILL}},
@@ -238,6 +264,9 @@ void kafka_unanswered_register(int proto)
         {&ei_not_captured,
          {"kafka.no_response.not_captured", PI_RESPONSE_CODE, PI_NOTE,
           "Response not captured: later responses or TCP sequence numbers show that it was sent", EXPFILL}},
+        {&ei_passed_over,
+         {"kafka.no_response.passed_over", PI_RESPONSE_CODE, PI_WARN,
+          "No response, although a later request was answered", EXPFILL}},
         {&ei_not_decrypted,
          {"kafka.no_response.not_decrypted", PI_RESPONSE_CODE, PI_NOTE,
           "Response not decrypted: the broker sent TLS data that could not be read", EXPFILL}},
@@ -256,8 +285,7 @@ void kafka_unanswered_register(int proto)
         {&ei_acks_zero,
          {"kafka.no_response.closed_after_acks_zero", PI_RESPONSE_CODE, PI_WARN,
           "The broker closed the connection after a request with acks=0, so its records may be lost", EXPFILL}},
-        {&ei_partial,
-         {"kafka.partial_response", PI_RESPONSE_CODE, PI_NOTE, "Only the start of the response was captured", EXPFILL}},
+        {&ei_partial, {"kafka.partial_response", PI_RESPONSE_CODE, PI_NOTE, "The response is incomplete", EXPFILL}},
         {&ei_not_yet,
          {"kafka.no_response_yet.expert", PI_RESPONSE_CODE, PI_CHAT, "No response by the end of the capture", EXPFILL}},
     };

@@ -43,6 +43,7 @@ expert_field ei_kafka_wrong_header = EI_INIT;
 expert_field ei_kafka_wrong_correlation_id = EI_INIT;
 expert_field ei_kafka_response_to_acks_zero = EI_INIT;
 expert_field ei_kafka_misplaced_tag = EI_INIT;
+expert_field ei_kafka_wrong_token_form = EI_INIT;
 expert_field ei_kafka_not_a_message = EI_INIT;
 expert_field ei_kafka_assumed_reading = EI_INIT;
 expert_field ei_kafka_other_protocol = EI_INIT;
@@ -88,7 +89,7 @@ void kafka_expert_register(int proto)
          {"kafka.stray_bytes", PI_PROTOCOL, PI_NOTE,
           "Four stray zero bytes after ApiVersions, as sent by librdkafka before 1.0", EXPFILL}},
         {&ei_kafka_request_missing,
-         {"kafka.request_missing", PI_UNDECODED, PI_NOTE, "The request is not in the capture", EXPFILL}},
+         {"kafka.request_missing", PI_UNDECODED, PI_NOTE, "The response is not paired with a request", EXPFILL}},
         {&ei_kafka_assumed,
          {"kafka.response.assumed.expert", PI_ASSUMPTION, PI_NOTE, "API and version are assumed", EXPFILL}},
         {&ei_kafka_loopback_host,
@@ -107,6 +108,9 @@ void kafka_expert_register(int proto)
           EXPFILL}},
         {&ei_kafka_response_to_acks_zero,
          {"kafka.response_to_acks_zero", PI_PROTOCOL, PI_ERROR, "Response to a request with acks=0", EXPFILL}},
+        {&ei_kafka_wrong_token_form,
+         {"kafka.wrong_token_form", PI_PROTOCOL, PI_ERROR, "The handshake does not allow a SASL token in this form",
+          EXPFILL}},
         {&ei_kafka_misplaced_tag,
          {"kafka.tag_not_allowed", PI_PROTOCOL, PI_ERROR, "The tagged field belongs to another version", EXPFILL}},
         {&ei_kafka_not_a_message,

@@ -34,6 +34,7 @@ extern expert_field ei_kafka_wrong_header;
 extern expert_field ei_kafka_wrong_correlation_id;
 extern expert_field ei_kafka_response_to_acks_zero;
 extern expert_field ei_kafka_misplaced_tag;
+extern expert_field ei_kafka_wrong_token_form;
 extern expert_field ei_kafka_not_a_message;
 extern expert_field ei_kafka_assumed_reading;
 extern expert_field ei_kafka_other_protocol;

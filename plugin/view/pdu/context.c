@@ -120,7 +120,7 @@ void kafka_pdu_find_readings(struct kafka_pdu_view *view)
     }
     struct kafka_readings *readings = wmem_new0(view->show.pinfo->pool, struct kafka_readings);
     /* This repeats a search that was within the connection's budget in the first pass. */
-    if (pdu->has_readings) {
+    if (pdu->has_readings && kafka_is_reliable(view->connection, pdu)) {
         const struct kafka_message_type type = {view->api, view->version, view->show.is_request, pdu->has_wrong_id};
         *readings = kafka_find_readings(&bytes, type, NULL);
     }

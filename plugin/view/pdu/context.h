@@ -7,6 +7,7 @@
 #include "wire/header.h"
 #include "wire/mistakes/body.h"
 #include "history/inference.h"
+#include "history/violations/violation.h"
 #include "view/item/fields.h"
 #include "wire/text/builder.h"
 #include "view/item/field_group.h"
@@ -16,6 +17,8 @@
 struct kafka_pdu_view {
     struct kafka_show show;
     struct kafka_cursor cursor;
+    const struct kafka_connection *connection; /* NULL for a forwarded message */
+    const struct kafka_violation *violation;   /* from kafka_find_violation(), or NULL */
     bool wants_header;                         /* cached result of kafka_wants_header() */
     bool is_copy;                              /* see net/copies.h; only what is needed to decode it was tracked */
     size_t header_offset;                      /* offset of the header */
@@ -34,6 +37,12 @@ struct kafka_pdu_view {
 static inline bool kafka_pdu_wants(const struct kafka_pdu_view *view, int hf)
 {
     return view->wants_header && kafka_is_visible_or_referenced(&view->show, hf);
+}
+
+/* Returns whether the message has a violation of the given kind. */
+static inline bool kafka_pdu_violates(const struct kafka_pdu_view *view, enum kafka_violation_kind kind)
+{
+    return view->violation != NULL && view->violation->kind == kind;
 }
 
 /* Returns a cursor over the whole message, positioned at its header. */

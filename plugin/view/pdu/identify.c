@@ -9,19 +9,30 @@
 /* The title of an unmatched response lists its candidate APIs only if there are at most this many. */
 #define MAX_TITLE_CANDIDATES 3
 
-/* Builds the title of a response whose request was not captured and whose API could not be inferred. */
+bool kafka_pdu_may_lack_request(const struct kafka_pdu_view *view)
+{
+    /* While the capture grows, the request may yet be captured out of order. */
+    if (kafka_capture_is_growing() || view->show.pdu->is_intact) {
+        return false;
+    }
+    return view->connection == NULL || kafka_may_lack_request(view->connection, view->show.pdu);
+}
+
+/* Builds the title of a response that has no request, and whose API could not be inferred. */
 static void identify_unmatched(struct kafka_pdu_view *view)
 {
     packet_info *pinfo = view->show.pinfo;
     const struct kafka_assumption *assumption = view->assumption;
 
-    if (kafka_need(&view->cursor, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK) {
+    if (kafka_declared_remaining(&view->cursor) < KAFKA_RESPONSE_FIXED_SIZE) {
+        kafka_text_string(&view->title, "Response, too short for a header");
+    } else if (kafka_need(&view->cursor, KAFKA_RESPONSE_FIXED_SIZE) != KAFKA_OK) {
         kafka_text_string(&view->title, "Response, truncated header");
-    } else if (view->show.pdu->has_wrong_id) {
+    } else if (kafka_pdu_violates(view, KAFKA_VIOLATION_UNMATCHED)) {
         kafka_text_string(&view->title, "Response (no such request)");
     } else if (view->show.pdu->is_early) {
         kafka_text_string(&view->title, "Response (captured before its request)");
-    } else if (kafka_capture_is_growing()) {
+    } else if (!kafka_pdu_may_lack_request(view)) {
         kafka_text_string(&view->title, "Response (not paired)");
     } else {
         kafka_text_string(&view->title, "Response (request not captured)");

@@ -11,4 +11,7 @@
  */
 void kafka_pdu_identify(struct kafka_pdu_view *view);
 
+/* Returns whether the request for an unmatched response may be missing from the capture. */
+bool kafka_pdu_may_lack_request(const struct kafka_pdu_view *view);
+
 #endif

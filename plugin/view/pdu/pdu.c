@@ -40,9 +40,9 @@ static void show_token(struct kafka_pdu_view *view)
 {
     struct kafka_span token = {.offset = view->cursor.offset, .length = kafka_declared_remaining(&view->cursor)};
 
-    if (view->show.pdu->is_invalid) {
+    if (view->violation != NULL) {
         kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_not_a_message, "Not a request: %s",
-                                KAFKA_SASL_HANDSHAKE_RULE);
+                                view->violation->mistake);
     }
     kafka_pdu_end_header(view);
     kafka_sasl_show(&view->show, view->show.tree, &token);
@@ -132,6 +132,10 @@ static void show_message(struct kafka_pdu_view *view)
     }
     switch (view->show.pdu->kind) {
     case KAFKA_PDU_REQUEST:
+        if (kafka_pdu_violates(view, KAFKA_VIOLATION_TOKEN)) {
+            kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_wrong_token_form,
+                                    "Request not allowed: %s", view->violation->mistake);
+        }
         kafka_request_show(view);
         break;
     case KAFKA_PDU_RESPONSE:
@@ -165,7 +169,7 @@ static void add_info(const struct kafka_pdu_view *view, struct kafka_summary *su
         kafka_unanswered_append_reason(&view->show, &line);
     }
     if (view->show.pdu->kind == KAFKA_PDU_RESPONSE && exchange != NULL && !view->is_copy) {
-        kafka_times_append_slow_reason(&line, view->show.pinfo, exchange);
+        kafka_times_append_slow_reason(&line, view->show.pinfo, view->show.pdu);
     }
     kafka_columns_add(view->show.pinfo, info);
 }
@@ -233,6 +237,8 @@ void kafka_pdu_show(tvbuff_t *packet, packet_info *pinfo, proto_tree *tree, cons
                  .identity = pdu->exchange != NULL ? pdu->exchange->identity : NULL,
                  .show_inner = show_inner},
         .cursor = {.offset = KAFKA_LENGTH_SIZE, .limit = tvb_reported_length(tvb), .captured = captured},
+        .connection = connection,
+        .violation = kafka_find_violation(connection, pdu),
         .assumption = assumption,
         .is_copy = kafka_tcp_is_copy(connection->tcp),
     };

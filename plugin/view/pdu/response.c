@@ -12,6 +12,7 @@
 #include "host/value_items.h"
 #include "view/analysis/times.h"
 #include "view/message.h"
+#include "view/pdu/identify.h"
 #include "view/title.h"
 
 /* Adds the API key and its alias as generated fields; a response does not carry the key on the wire. */
@@ -25,20 +26,18 @@ static void add_response_key(struct kafka_pdu_view *view, int16_t api_key)
 static void show_response_time(struct kafka_pdu_view *view, const struct kafka_exchange *exchange)
 {
     proto_item *time = NULL;
-    nstime_t elapsed;
+    const nstime_t elapsed = kafka_response_time(exchange, &view->show.pinfo->abs_ts);
 
     if (kafka_pdu_wants(view, hf_kafka_request_frame)) {
         proto_item_set_generated(
             kafka_add_uint(view->show.tree, hf_kafka_request_frame, view->show.tvb, 0, 0, exchange->request_frame));
     }
-    nstime_delta(&elapsed, &view->show.pinfo->abs_ts, &exchange->request_time);
     if (kafka_pdu_wants(view, hf_kafka_time)) {
         time = proto_tree_add_time(view->show.tree, hf_kafka_time, view->show.tvb, 0, 0, &elapsed);
         proto_item_set_generated(time);
     }
     if (kafka_pdu_wants(view, hf_kafka_time_ms)) {
-        int64_t milliseconds =
-            kafka_time_between(&exchange->request_time, &view->show.pinfo->abs_ts) / KAFKA_MILLISECOND;
+        int64_t milliseconds = kafka_time_between(&(nstime_t){0}, &elapsed) / KAFKA_MILLISECOND;
         proto_item *item = kafka_add_int64(view->show.tree, hf_kafka_time_ms, view->show.tvb, 0, 0, milliseconds);
         proto_item_set_generated(item);
         proto_item_set_hidden(item);
@@ -132,11 +131,13 @@ static void check_pairing(struct kafka_pdu_view *view, proto_item *id)
 {
     const struct kafka_exchange *exchange = view->show.pdu->exchange;
 
-    if (view->show.pdu->has_wrong_id) {
+    if (kafka_pdu_violates(view, KAFKA_VIOLATION_UNMATCHED)) {
         show_wrong_id(view, id);
+    }
+    if (view->show.pdu->has_wrong_id) {
         kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_assumed_reading,
                                 "Assumed to answer the request in frame %u", exchange->request_frame);
-    } else if (!exchange->expects_response) {
+    } else if (kafka_pdu_violates(view, KAFKA_VIOLATION_ACKS_ZERO)) {
         kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_response_to_acks_zero, "Response not allowed: %s",
                                 KAFKA_ACKS_ZERO_RULE);
     }
@@ -147,11 +148,10 @@ static void show_unmatched_response(struct kafka_pdu_view *view, proto_item *id,
 {
     const struct kafka_assumption *assumption = view->assumption;
 
-    if (view->show.pdu->has_wrong_id) {
+    if (kafka_pdu_violates(view, KAFKA_VIOLATION_UNMATCHED)) {
         show_wrong_id(view, id);
     }
-    /* While the capture grows, the request may yet be captured out of order. */
-    if (view->show.pdu->has_wrong_id || kafka_capture_is_growing()) {
+    if (kafka_capture_is_growing() || (!view->show.pdu->is_early && !kafka_pdu_may_lack_request(view))) {
         kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing, "Not paired with a request");
     } else {
         kafka_expert_add_format(view->show.pinfo, id, &ei_kafka_request_missing,
@@ -179,6 +179,9 @@ void kafka_response_show(struct kafka_pdu_view *view)
     int32_t correlation_id;
 
     if (kafka_read_int32(&view->cursor, &correlation_id) != KAFKA_OK) {
+        if (kafka_pdu_violates(view, KAFKA_VIOLATION_NO_MESSAGE)) {
+            kafka_expert_add_format(view->show.pinfo, view->show.item, &ei_kafka_short, "%s", view->violation->defect);
+        }
         kafka_pdu_show_unparsed(view);
         return;
     }

@@ -113,3 +113,15 @@ const struct kafka_rejection *kafka_rejection_of_contents(struct kafka_produce_r
               UNKNOWN_SERVER_ERROR, "the offset deltas of a compressed batch must be 0, 1, 2 and so on")
     return NULL;
 }
+
+bool kafka_is_format_error(int16_t code)
+{
+    return code == KAFKA_ERROR_INVALID_RECORD || code == KAFKA_ERROR_CORRUPT_MESSAGE ||
+           code == KAFKA_ERROR_UNKNOWN_SERVER_ERROR;
+}
+
+bool kafka_rejection_may_cause(const struct kafka_rejection *rejection, int16_t code)
+{
+    return rejection != NULL &&
+           (code == rejection->error || (kafka_is_format_error(code) && kafka_is_format_error(rejection->error)));
+}

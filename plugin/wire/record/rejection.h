@@ -42,4 +42,10 @@ const struct kafka_rejection *kafka_rejection_of_contents(struct kafka_produce_r
                                                           const struct kafka_batch *batch,
                                                           const struct kafka_batch_contents *contents);
 
+/* Returns whether a code may mean defective records. Which one a broker uses depends on its release and the check. */
+bool kafka_is_format_error(int16_t code);
+
+/* Returns whether a broker may return `code` because of a broken rule, which may be NULL. */
+bool kafka_rejection_may_cause(const struct kafka_rejection *rejection, int16_t code);
+
 #endif

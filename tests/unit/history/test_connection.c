@@ -26,6 +26,15 @@ static struct kafka_exchange *send_request(struct kafka_connection *connection, 
     return kafka_connection_add_request(connection, &now, &cursor);
 }
 
+static struct kafka_exchange *receive_response(struct kafka_connection *connection, uint32_t frame, int32_t id)
+{
+    struct builder header = {.size = 0};
+
+    put32(&header, id);
+    const struct kafka_cursor cursor = {.data = header.data, .limit = header.size, .captured = header.size};
+    return kafka_connection_match_response(connection, frame, 0, &cursor);
+}
+
 static void test_request_response_matching(void **state)
 {
     struct kafka_connection *connection = kafka_connection_new(*state);
@@ -34,13 +43,13 @@ static void test_request_response_matching(void **state)
 
     assert_int_equal(second->in_flight_after_request, 2);
     assert_true(kafka_connection_awaits_response(connection));
-    assert_null(kafka_connection_match_response(connection, 3, 9));
+    assert_null(receive_response(connection, 3, 9));
     assert_ptr_equal(kafka_connection_peek(connection, 1), first);
-    assert_ptr_equal(kafka_connection_match_response(connection, 3, 1), first);
+    assert_ptr_equal(receive_response(connection, 3, 1), first);
     assert_int_equal(first->response_frame, 3);
     assert_int_equal(first->request_time.secs, 1);
     assert_int_equal(first->in_flight_after_response, 1);
-    assert_ptr_equal(kafka_connection_match_response(connection, 4, 2), second);
+    assert_ptr_equal(receive_response(connection, 4, 2), second);
     assert_false(kafka_connection_awaits_response(connection));
 }
 
@@ -50,9 +59,9 @@ static void test_duplicate_correlation_ids(void **state)
     struct kafka_exchange *first = send_request(connection, METADATA, 5, 0, 1);
     struct kafka_exchange *second = send_request(connection, METADATA, 5, 0, 2);
 
-    assert_ptr_equal(kafka_connection_match_response(connection, 3, 5), first);
-    assert_ptr_equal(kafka_connection_match_response(connection, 4, 5), second);
-    assert_null(kafka_connection_match_response(connection, 5, 5));
+    assert_ptr_equal(receive_response(connection, 3, 5), first);
+    assert_ptr_equal(receive_response(connection, 4, 5), second);
+    assert_null(receive_response(connection, 5, 5));
 }
 
 /* Brokers respond in order, so a response implies that pending responses to earlier requests were lost. */
@@ -63,7 +72,7 @@ static void test_lost_responses_are_not_in_flight(void **state)
     send_request(connection, METADATA, 1, 0, 1);
     send_request(connection, METADATA, 2, 0, 2);
     send_request(connection, METADATA, 3, 0, 3);
-    assert_int_equal(kafka_connection_match_response(connection, 4, 2)->in_flight_after_response, 1);
+    assert_int_equal(receive_response(connection, 4, 2)->in_flight_after_response, 1);
 }
 
 static void test_no_response_without_acks(void **state)

@@ -71,8 +71,8 @@ static void receive_response(struct fixture *fixture, struct kafka_exchange *exc
     put32(&frame, 0);
     put32(&frame, exchange->correlation_id);
     put_bytes(&frame, body->data, body->size);
-    assert_ptr_equal(kafka_connection_match_response(fixture->connection, ++fixture->frame, exchange->correlation_id),
-                     exchange);
+    const struct kafka_cursor cursor = {frame.data, KAFKA_LENGTH_SIZE, frame.size, frame.size};
+    assert_ptr_equal(kafka_connection_match_response(fixture->connection, ++fixture->frame, 0, &cursor), exchange);
     track(fixture, exchange, false, &frame);
 }
 

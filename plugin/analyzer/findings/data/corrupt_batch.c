@@ -17,10 +17,10 @@ struct corruption {
 };
 
 struct input {
-    struct kafka_occurrence batch; /* without a client, unless it was produced */
-    int64_t identity;              /* the checksum if it was produced, otherwise the offset */
-    int64_t offset;                /* -1 if unknown */
-    const char *reason;            /* from kafka_entries_corruption(); only for BAD_BATCH */
+    struct kafka_accusation accusation; /* without a client, unless it was produced */
+    int64_t identity;                   /* the checksum if it was produced, otherwise the offset */
+    int64_t offset;                     /* -1 if unknown */
+    const char *reason;                 /* from kafka_entries_corruption(); only for BAD_BATCH */
     struct kafka_clause mistake;
     enum defect defect;
 };
@@ -35,12 +35,12 @@ static void process(void *context, const void *data)
 {
     const struct state *state = context;
     const struct input *input = data;
-    struct kafka_key key = {
-        .partition = input->batch.partition, .client = input->batch.client, .category = input->defect};
+    const struct kafka_occurrence *batch = &input->accusation.occurrence;
+    struct kafka_key key = {.partition = batch->partition, .client = batch->client, .category = input->defect};
     struct corruption *corruption = kafka_lru_get(state->by_source, &key);
 
     if (corruption->count == 0) {
-        corruption->broker = input->batch.connection != NULL ? &input->batch.connection->broker : NULL;
+        corruption->broker = batch->connection != NULL ? &batch->connection->broker : NULL;
         corruption->offset = input->offset;
         corruption->reason = input->reason;
         corruption->mistake = input->mistake;
@@ -49,7 +49,7 @@ static void process(void *context, const void *data)
     if (kafka_lru_add(state->counted, &key)) {
         corruption->count++;
     }
-    kafka_evidence_add(&corruption->evidence, &input->batch.at);
+    kafka_evidence_add(&corruption->evidence, &batch->at);
 }
 
 static void *create(struct kafka_history *history)
@@ -57,6 +57,7 @@ static void *create(struct kafka_history *history)
     struct state *state = wmem_new0(history->scope, struct state);
 
     state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
+    kafka_backlog_require_proof(state->backlog);
     state->by_source = kafka_lru_new(history, sizeof(struct corruption), KAFKA_LRU_LIMIT);
     state->counted = kafka_lru_new(history, 0, KAFKA_LRU_LIMIT);
     return state;
@@ -69,9 +70,11 @@ static void on_set(void *context, const struct kafka_decoded *message, const str
 
     for (enum defect defect = BAD_OFFSET; defect <= BAD_INDEX; defect++) {
         if (has_defect[defect]) {
-            struct input input = {kafka_occurrence_in(message, set->partition), message->info.at.frame, -1,
+            struct input input = {{kafka_occurrence_in(message, set->partition), message->pdu, KAFKA_VIOLATION_BATCH},
+                                  message->info.at.frame,
+                                  -1,
                                   .defect = defect};
-            input.batch.client = NULL;
+            input.accusation.occurrence.client = NULL;
             kafka_backlog_add(state->backlog, &input);
         }
     }
@@ -85,13 +88,15 @@ static void on_entry_end(void *context, const struct kafka_decoded *message, con
     const struct state *state = context;
     const struct kafka_record_set_entry *entry = &entries->entry;
     bool is_legacy = entry->kind == KAFKA_ENTRY_LEGACY_RECORD;
-    struct input input = {kafka_occurrence_in(message, entries->set->partition), .offset = -1,
-                          .reason = kafka_entries_corruption(entries), .mistake = kafka_entries_mistake(entries)};
+    struct input input = {{kafka_occurrence_in(message, entries->set->partition), message->pdu, KAFKA_VIOLATION_BATCH},
+                          .offset = -1,
+                          .reason = kafka_entries_corruption(entries),
+                          .mistake = kafka_entries_mistake(entries)};
 
     if (entries->set->origin == KAFKA_SET_PRODUCE) {
         input.identity = is_legacy ? entry->legacy_record.crc : entry->batch.crc;
     } else {
-        input.batch.client = NULL;
+        input.accusation.occurrence.client = NULL;
         input.identity = is_legacy ? entry->legacy_record.offset : entry->batch.base_offset;
         input.offset = kafka_entry_has_header(entry) ? MAX(input.identity, -1) : -1;
     }

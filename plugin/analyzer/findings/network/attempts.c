@@ -277,6 +277,10 @@ static void report_total(struct kafka_finding_report *report, const struct route
     } else if (count < MIN_ATTEMPTS) {
         finding->severity = KAFKA_FINDING_WARNING;
     }
+    bool has_same_request = kafka_link_tally_observe_request(report, finding, &run->links);
+    if (has_same_request && finding->advice == KAFKA_ADVICE_CONNECTION_FAILING_CLOSED) {
+        finding->advice = KAFKA_ADVICE_CONNECTION_FAILING_REQUEST;
+    }
     if (run->attempts[REJECTED] == count) {
         kafka_link_observe_opening(report, finding, run->links.first);
     }

@@ -549,14 +549,6 @@ static void describe_idle_close(struct kafka_finding_report *report, struct kafk
     }
 }
 
-static const char *describe_request(const struct kafka_finding_report *report, const struct kafka_exchange *request)
-{
-    const struct kafka_api *api = kafka_api_find(request->api_key);
-
-    return wmem_strdup_printf(report->scope, "%s v%d", api != NULL ? api->name : "an unknown API",
-                              request->api_version);
-}
-
 static void describe_cause(const struct kafka_lru *listeners, struct kafka_finding_report *report,
                            struct kafka_finding *finding, const struct series *series)
 {
@@ -566,12 +558,12 @@ static void describe_cause(const struct kafka_lru *listeners, struct kafka_findi
     switch (series->first.cause) {
     case NOT_OFFERED:
         kafka_finding_explain(report, finding, "The client sends %s, but the broker supports versions %d to %d",
-                              describe_request(report, request), listener->versions[request->api_key].min,
+                              kafka_describe_request(report, request), listener->versions[request->api_key].min,
                               listener->versions[request->api_key].max);
         break;
     case REMOVED:
         kafka_finding_observe(report, finding, "The client sends %s, which Kafka %s removed",
-                              describe_request(report, request),
+                              kafka_describe_request(report, request),
                               kafka_removed_in(request->api_key, request->api_version));
         finding->advice = KAFKA_ADVICE_UNSUPPORTED_VERSION_REMOVED;
         break;
@@ -605,6 +597,7 @@ static void describe_cause(const struct kafka_lru *listeners, struct kafka_findi
         }
         break;
     default:
+        (void)kafka_link_tally_observe_request(report, finding, &series->links);
         describe_time_limit(report, finding, series);
         break;
     }
@@ -616,7 +609,7 @@ static const char *describe_drops(const struct kafka_finding_report *report, con
     case NOT_OFFERED:
     case REMOVED:
         return wmem_strdup_printf(report->scope, "closed after a request for %s",
-                                  describe_request(report, series->first.request));
+                                  kafka_describe_request(report, series->first.request));
     case MISSING_SASL:
         return "closed without authentication";
     case OVERSIZED:

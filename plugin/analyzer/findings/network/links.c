@@ -207,12 +207,33 @@ void kafka_observe_other_names(const struct kafka_finding_report *report, struct
 }
 
 /* Adds the links of `other`, which must not be empty. Notes whether they involve other hosts, clients or servers. */
+/* Returns the oldest request that was pending when the broker's side closed the link, or NULL. */
+static const struct kafka_exchange *find_closing_request(const struct kafka_link *link)
+{
+    if (link->connection == NULL || !kafka_link_is_closed_by_server(link)) {
+        return NULL;
+    }
+    const struct kafka_exchange *request = kafka_find_oldest_unanswered(link->connection);
+    return request != NULL && request->request_frame < link->closed.effective_frame ? request : NULL;
+}
+
+static bool is_same_type(const struct kafka_exchange *one, const struct kafka_exchange *other)
+{
+    return one != NULL && other != NULL && one->api_key == other->api_key && one->api_version == other->api_version;
+}
+
 void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_link_tally *other)
 {
     const struct kafka_link *link = other->first;
 
     if (tally->first == NULL) {
         tally->first = link;
+        tally->request = other->request;
+    }
+    if (!is_same_type(tally->request, other->request)) {
+        tally->request = NULL;
+    } else if (other->request->earlier != NULL) {
+        tally->request = other->request;
     }
     if (tally->sender == NULL) {
         tally->sender = other->sender;
@@ -234,8 +255,30 @@ void kafka_link_tally_add(struct kafka_link_tally *tally, const struct kafka_lin
     const struct kafka_icmp *icmp = kafka_tcp_pending_icmp(link->client);
 
     icmp = icmp != NULL ? icmp : kafka_tcp_pending_icmp(link->server);
-    kafka_link_tally_merge(tally,
-                           &(struct kafka_link_tally){.first = link, .sender = link->sender, .icmp = icmp, .count = 1});
+    kafka_link_tally_merge(
+        tally,
+        &(struct kafka_link_tally){
+            .first = link, .sender = link->sender, .icmp = icmp, .request = find_closing_request(link), .count = 1});
+}
+
+const char *kafka_describe_request(const struct kafka_finding_report *report, const struct kafka_exchange *request)
+{
+    const struct kafka_api *api = kafka_api_find(request->api_key);
+
+    return wmem_strdup_printf(report->scope, "%s v%d", api != NULL ? api->name : "an unknown API",
+                              request->api_version);
+}
+
+bool kafka_link_tally_observe_request(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                                      const struct kafka_link_tally *tally)
+{
+    if (tally->request == NULL || tally->count < 2) {
+        return false;
+    }
+    const char *which = tally->request->earlier == NULL ? "its first request," : "a request for";
+    kafka_finding_observe(report, finding, "Every connection ended at %s %s", which,
+                          kafka_describe_request(report, tally->request));
+    return true;
 }
 
 const char *kafka_link_tally_client_name(const struct kafka_finding_report *report,

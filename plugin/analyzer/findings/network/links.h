@@ -123,6 +123,8 @@ struct kafka_link_tally {
     const struct kafka_link *first;
     const struct kafka_client *sender; /* the first known one, or NULL */
     const struct kafka_icmp *icmp;     /* the first one about undelivered packets, or NULL */
+    /* A request at which each link was closed, or NULL if they differ. It is a link's first only if all are. */
+    const struct kafka_exchange *request;
     bool has_other_hosts;
     bool has_other_clients;
     bool has_other_servers;
@@ -132,6 +134,13 @@ struct kafka_link_tally {
 
 void kafka_link_tally_add(struct kafka_link_tally *tally, const struct kafka_link *link);
 void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_link_tally *other);
+
+/* Returns a request's API and version, such as "Fetch v12", in the report's scope. */
+const char *kafka_describe_request(const struct kafka_finding_report *report, const struct kafka_exchange *request);
+
+/* If the broker's side closed all of several links at the same request, adds a sentence and returns true. */
+bool kafka_link_tally_observe_request(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                                      const struct kafka_link_tally *tally);
 
 /* These name the two ends for a title, such as "billing" or "10.0.0.5", and "broker 1" or "several brokers". */
 const char *kafka_link_tally_client_name(const struct kafka_finding_report *report,

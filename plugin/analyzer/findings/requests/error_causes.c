@@ -84,29 +84,16 @@ static struct kafka_explanation explain_wrong_leader(const struct kafka_decoded 
     return (struct kafka_explanation){KAFKA_EXPLAINED_STALE_LEADER, leadership->frame, .broker = leadership->leader};
 }
 
-/* Returns whether a code may mean defective records. Which one a broker uses depends on its release and the check. */
-static bool is_format_error(int16_t code)
-{
-    return code == KAFKA_ERROR_INVALID_RECORD || code == KAFKA_ERROR_CORRUPT_MESSAGE ||
-           code == KAFKA_ERROR_UNKNOWN_SERVER_ERROR;
-}
-
-static bool may_cause(const struct kafka_rejection *rejection, int16_t code)
-{
-    return rejection != NULL &&
-           (code == rejection->error || (is_format_error(code) && is_format_error(rejection->error)));
-}
-
 struct kafka_explanation kafka_explain_error(const struct kafka_decoded *response,
                                              const struct kafka_response_error *error,
                                              const struct kafka_partition *partition,
                                              const struct kafka_record_defects *defects, uint32_t broker_count)
 {
-    if (defects != NULL && defects->corruption != NULL && is_format_error(error->code)) {
+    if (defects != NULL && defects->corruption != NULL && kafka_is_format_error(error->code)) {
         return (struct kafka_explanation){KAFKA_EXPLAINED_CORRUPT_RECORDS, response->exchange->request_frame,
                                           .defect = defects->corruption};
     }
-    if (defects != NULL && may_cause(defects->rejection, error->code)) {
+    if (defects != NULL && kafka_rejection_may_cause(defects->rejection, error->code)) {
         return (struct kafka_explanation){KAFKA_EXPLAINED_INVALID_RECORDS, response->exchange->request_frame,
                                           .defect = defects->rejection->rule};
     }

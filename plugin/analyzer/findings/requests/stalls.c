@@ -10,9 +10,12 @@
  * evaluate the waits of JoinGroup and SyncGroup.
  */
 #include "analyzer/findings/detector.h"
+#include "analyzer/findings/requests/unfinished.h"
+#include "analyzer/findings/network/links.h"
 #include "analyzer/findings/tally.h"
 #include "history/close.h"
 #include "history/order.h"
+#include "history/unfinished.h"
 #include "net/track/drops.h"
 #include "net/track/sources.h"
 
@@ -49,7 +52,6 @@ struct stalls {
     int64_t maybe_missed; /* unanswered requests whose response the capture may have missed */
     int64_t timed_out;    /* abandoned by the client, or later than their own timeout */
     bool has_writes;
-    bool has_partial; /* a response was incomplete */
     bool has_other_apis;
     bool has_follower_stopped;
 };
@@ -213,11 +215,10 @@ static struct stalls *add_wait(struct kafka_lru *map, const struct kafka_key *ke
         stalls->worst_broker = &wait->connection->broker;
     }
     stalls->has_writes |= is_write;
-    stalls->has_partial |= exchange->partial_response != NULL;
     if (key->category == LONG_POLL) {
         return stalls;
     }
-    if (exchange->response_frame == 0 || exchange->partial_response != NULL) {
+    if (exchange->response_frame == 0) {
         stalls->unanswered++;
     }
     if (has_timed_out(wait)) {
@@ -252,11 +253,8 @@ static struct kafka_key classify(const struct request_wait *wait)
     if (times.network + times.round_trip > wait->delay / 2) {
         return make_key(wait, NETWORK);
     }
-    /*
-     * Leave the cause unknown if an earlier write with acks=0 may have been throttled, which no response reports. Do
-     * the same for a partial response, because the broker had finished waiting.
-     */
-    if (!wait->exchange->is_consecutive || wait->exchange->partial_response != NULL) {
+    /* Leave the cause unknown if an earlier write with acks=0 may have been throttled, which no response reports. */
+    if (!wait->exchange->is_consecutive) {
         return make_key(wait, UNKNOWN);
     }
     /* Count share requests as replication, because the leader stores their state with a coordinator (KIP-932). */
@@ -406,14 +404,14 @@ static void on_message(void *context, const struct kafka_decoded *message)
     }
 }
 
-/* Returns whether the capture shows reliably that a known request has no complete response. */
+/* Returns whether the capture shows reliably that a known request has no response. */
 static bool lacks_response(const struct kafka_exchange *request, const struct kafka_connection *connection)
 {
     if (request->identity == NULL || request->may_be_misframed || kafka_has_drops_since(request, connection)) {
         return false;
     }
-    bool is_answered = request->response_frame != 0 && request->partial_response == NULL;
-    return !is_answered && kafka_api_find(request->api_key) != NULL && kafka_unanswered_age(request, connection) >= 0;
+    return request->response_frame == 0 && kafka_api_find(request->api_key) != NULL &&
+           kafka_unanswered_age(request, connection) >= 0;
 }
 
 /* Returns whether a request may be queued behind a long poll or a join from before the capture. */
@@ -423,17 +421,12 @@ static bool may_be_queued(const struct kafka_exchange *request, const struct kaf
            request->api_key != KAFKA_API_PRODUCE;
 }
 
-/* Returns whether later data from the broker may be the response. It is not if the broker stopped midway. */
+/* Returns whether later data from the broker may be the response. */
 static bool may_have_responded(const struct kafka_exchange *request, const struct kafka_connection *connection)
 {
-    const struct kafka_tcp_flow *client = connection->tcp->client;
-    const struct kafka_tcp_flow *broker = kafka_tcp_peer(client);
-    const struct kafka_period silence = {broker->last_payload.time, kafka_tcp_observed_until(client)};
-    bool has_sent_data = broker->last_payload.frame > MAX(request->request_frame, connection->response_frame);
-    bool has_stopped_midway = request->partial_response != NULL && kafka_tcp_is_complete(broker) &&
-                              client->window.zero_since.frame == 0 && kafka_period_length(silence) >= KAFKA_MIN_STALL;
+    const struct kafka_tcp_flow *broker = kafka_tcp_peer(connection->tcp->client);
 
-    return has_sent_data && !has_stopped_midway;
+    return broker->last_payload.frame > MAX(request->request_frame, connection->response_frame);
 }
 
 /* Returns the oldest request that the broker has received but not answered, or NULL. */
@@ -494,8 +487,16 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     const struct kafka_exchange *exchange = connection->last_request;
     const struct kafka_close_info close = kafka_tcp_close_info(connection);
 
-    if (exchange != NULL && exchange->identity != NULL && exchange->partial_response != NULL &&
-        exchange->is_first_of_version &&
+    if (exchange == NULL || exchange->identity == NULL || exchange->partial_response == NULL) {
+        return;
+    }
+    /* A client does not give up on a small response because of its size, nor on one that the broker had stopped. */
+    struct kafka_unfinished unfinished;
+    bool has_stopped = kafka_find_unfinished(connection, exchange, &unfinished) && unfinished.has_stopped;
+    if (has_stopped || exchange->partial_response->length < KAFKA_MIN_SIZE_LIMIT) {
+        return;
+    }
+    if (exchange->is_first_of_version &&
         kafka_find_unanswered_reason(exchange, connection, &close) == KAFKA_UNANSWERED_CLOSED_BY_CLIENT &&
         close.effective_frame > exchange->response_frame && connection->tcp->client->syn.frame != 0 &&
         kafka_api_find(exchange->api_key) != NULL) {
@@ -673,9 +674,8 @@ static void report_stalls(struct kafka_finding_report *report, const struct stal
 
     observe_worst(report, finding, stalls);
     if (stalls->unanswered > 0) {
-        kafka_finding_observe(report, finding, "%s got no %sresponse",
-                              tally->count == 1 ? "It" : kafka_describe_count(report, stalls->unanswered, "request"),
-                              stalls->has_partial ? "complete " : "");
+        kafka_finding_observe(report, finding, "%s got no response",
+                              tally->count == 1 ? "It" : kafka_describe_count(report, stalls->unanswered, "request"));
     }
     if (cause == FROZEN || cause == SILENT) {
         kafka_finding_observe(report, finding, "%s",
@@ -725,6 +725,7 @@ static void report_findings(const void *context, struct kafka_finding_report *re
             report_timeouts(report, each);
         }
     }
+    kafka_report_unfinished(report);
 }
 
 const struct kafka_detector kafka_stalls_detector = {

@@ -19,7 +19,7 @@
 #define INVALID_IN_PRODUCE (KAFKA_BATCH_COUNT_LAST_DELTA_MISMATCH | KAFKA_BATCH_PRODUCER_WITHOUT_SEQUENCE)
 
 /* The categories continue enum kafka_violation_kind. */
-enum { INVALID_HEADER = KAFKA_VIOLATION_KINDS, WRONG_FORMAT };
+enum { INVALID_HEADER = KAFKA_VIOLATION_KINDS, WRONG_FORMAT, REJECTED };
 
 /* Each completes a sentence about one or several messages. */
 static const struct {
@@ -33,9 +33,12 @@ static const struct {
     [KAFKA_VIOLATION_UNMATCHED] = {"matched no pending request"},
     [KAFKA_VIOLATION_ACKS_ZERO] = {"answered a request with acks=0", "answered requests with acks=0"},
     [KAFKA_VIOLATION_OUT_OF_ORDER] = {"arrived out of order"},
+    [KAFKA_VIOLATION_SKIPPED] = {"skipped a pending request", "skipped pending requests"},
     [KAFKA_VIOLATION_NO_MESSAGE] = {"had no valid length and header"},
+    [KAFKA_VIOLATION_TOKEN] = {"had a SASL token that was not allowed"},
     [INVALID_HEADER] = {"arrived with an invalid batch header", NULL, true},
     [WRONG_FORMAT] = {"arrived with a record format or codec that the API version does not allow", NULL, true},
+    [REJECTED] = {"had records that the broker rejected", NULL, true},
 };
 
 /* The violations of one sender with the same category, and for malformed messages or batches the same mistake. */
@@ -51,10 +54,21 @@ struct series {
     int16_t error;   /* a code that the broker returned, or 0 */
 };
 
-static void *create(struct kafka_history *history)
-{
-    return kafka_lru_new(history, sizeof(struct series), KAFKA_LRU_LIMIT);
-}
+/* A violation that later packets may still retract. */
+struct input {
+    struct kafka_accusation accusation;
+    const struct kafka_violation *violation; /* NULL for a batch */
+    /* Of a batch only. */
+    const struct kafka_partition *partition;
+    const struct kafka_rejection *rejection; /* or NULL */
+    uint8_t category;
+};
+
+struct state {
+    struct kafka_backlog *backlog;
+    struct kafka_lru *series;
+    struct kafka_lru *rejectable; /* Produce exchange and partition → struct input, until the response */
+};
 
 /* The subject is the sender: the client of a request, or the broker of a response. */
 static struct kafka_key make_key(const struct kafka_occurrence *occurrence, bool by_client, uint8_t category)
@@ -104,34 +118,64 @@ static void add_violation(struct kafka_lru *all, struct kafka_occurrence occurre
     if (series->tally.count == 0) {
         series->first = violation;
     }
+    if (violation->kind == KAFKA_VIOLATION_SKIPPED) {
+        const struct kafka_exchange *skipped = violation->exchange;
+        kafka_evidence_add(&series->tally.evidence,
+                           &(struct kafka_frame_time){skipped->request_frame, skipped->request_time});
+    }
     kafka_tally_add(&series->tally, &occurrence);
 }
 
-static void on_event(void *state, const struct kafka_event *event)
+static void add_batch(struct kafka_lru *all, const struct input *input)
 {
-    if (event->kind == KAFKA_EVENT_PROTOCOL_VIOLATED) {
-        const struct kafka_violation *violation = event->violation;
-        add_violation(state,
-                      (struct kafka_occurrence){.at = event->at,
-                                                .client = violation->client,
-                                                .connection = event->connection,
-                                                .exchange = violation->exchange},
-                      violation);
-    }
-}
-
-static void add_batch(struct kafka_lru *all, const struct kafka_decoded *message, const struct kafka_entries *entries,
-                      uint8_t category)
-{
-    const struct kafka_occurrence occurrence = kafka_occurrence_in(message, NULL);
-    const struct kafka_rejection *rejection = kafka_entries_rejection(entries);
-    struct kafka_key key = make_key(&occurrence, message->info.is_request, category);
+    const struct kafka_occurrence *occurrence = &input->accusation.occurrence;
+    const struct kafka_rejection *rejection = input->rejection;
+    struct kafka_key key = make_key(occurrence, input->accusation.pdu->to_broker, input->category);
 
     key.number = rejection != NULL ? (int64_t)kafka_hash(rejection->rule, strlen(rejection->rule)) : 0;
     struct series *series = kafka_lru_get(all, &key);
     series->rejection = rejection;
-    kafka_sole_topic_add(&series->topic, entries->set->partition->topic);
-    kafka_tally_add(&series->tally, &occurrence);
+    kafka_sole_topic_add(&series->topic, input->partition->topic);
+    kafka_tally_add(&series->tally, occurrence);
+}
+
+static void process(void *context, const void *data)
+{
+    const struct state *state = context;
+    const struct input *input = data;
+
+    if (input->violation != NULL) {
+        add_violation(state->series, input->accusation.occurrence, input->violation);
+    } else {
+        add_batch(state->series, input);
+    }
+}
+
+static void *create(struct kafka_history *history)
+{
+    struct state *state = wmem_new(history->scope, struct state);
+
+    state->backlog = kafka_backlog_new(history, sizeof(struct input), process, state);
+    kafka_backlog_require_proof(state->backlog);
+    state->series = kafka_lru_new(history, sizeof(struct series), KAFKA_LRU_LIMIT);
+    state->rejectable = kafka_lru_new_window(history, sizeof(struct input), KAFKA_LRU_LIMIT);
+    return state;
+}
+
+static void on_event(void *context, const struct kafka_event *event)
+{
+    const struct state *state = context;
+
+    if (event->kind == KAFKA_EVENT_PROTOCOL_VIOLATED) {
+        const struct kafka_violation *violation = event->violation;
+        const struct kafka_occurrence occurrence = {.at = event->at,
+                                                    .client = violation->client,
+                                                    .connection = event->connection,
+                                                    .exchange = violation->exchange};
+        const struct input input = {.accusation = {occurrence, violation->pdu, violation->kind},
+                                    .violation = violation};
+        kafka_backlog_add(state->backlog, &input);
+    }
 }
 
 /* Returns whether the message's API version does not allow the record format or the codec of an entry. */
@@ -152,24 +196,80 @@ static bool has_wrong_format(const struct kafka_decoded *message, const struct k
     return !rules->may_have_zstd && kafka_attributes_codec(kafka_entry_attributes(entry)) == KAFKA_CODEC_ZSTD;
 }
 
+static bool has_invalid_header(const struct kafka_decoded *message, const struct kafka_record_set_entry *entry)
+{
+    unsigned invalid = message->info.is_request ? INVALID_ANYWHERE | INVALID_IN_PRODUCE : INVALID_ANYWHERE;
+
+    return entry->kind == KAFKA_ENTRY_BATCH && (kafka_batch_check_header(&entry->batch) & invalid) != 0;
+}
+
+static struct input make_input(const struct kafka_decoded *message, const struct kafka_partition *partition,
+                               const struct kafka_rejection *rejection, uint8_t category)
+{
+    const struct kafka_accusation accusation = {kafka_occurrence_in(message, NULL), message->pdu,
+                                                KAFKA_VIOLATION_BATCH};
+
+    return (struct input){
+        .accusation = accusation, .partition = partition, .rejection = rejection, .category = category};
+}
+
+/* Keeps produced records that break a rule of Kafka until the response. Other brokers and releases may accept them. */
+static void await_rejection(const struct state *state, const struct kafka_decoded *request,
+                            const struct kafka_partition *partition, const struct kafka_rejection *rejection)
+{
+    if (rejection == NULL || !request->exchange->expects_response) {
+        return;
+    }
+    struct input *input =
+        kafka_lru_get(state->rejectable, &(struct kafka_key){.partition = partition, .object = request->exchange});
+    if (input->rejection == NULL) {
+        *input = make_input(request, partition, rejection, REJECTED);
+    }
+}
+
+static void on_set(void *context, const struct kafka_decoded *message, const struct kafka_record_set *set)
+{
+    await_rejection(context, message, set->partition,
+                    kafka_rejection_of_set(set->request, kafka_declared_remaining(&set->records)));
+}
+
 /*
  * Counts a protocol violation if a readable batch has a format or codec that its API version does not allow, or an
  * invalid header. More rules apply to a produced batch, because compaction may have changed a fetched one.
  */
-static void on_entry_end(void *state, const struct kafka_decoded *message, const struct kafka_entries *entries)
+static void on_entry_end(void *context, const struct kafka_decoded *message, const struct kafka_entries *entries)
 {
+    const struct state *state = context;
     const struct kafka_record_set_entry *entry = &entries->entry;
 
-    if (entries->result != KAFKA_READ_OK || !kafka_entry_has_header(entry)) {
+    if (entries->result == KAFKA_READ_CORRUPT || !kafka_entry_has_header(entry)) {
         return;
     }
-    if (has_wrong_format(message, entry)) {
-        add_batch(state, message, entries, WRONG_FORMAT);
+    const struct kafka_rejection *rejection = kafka_entries_rejection(entries);
+    bool is_format_wrong = has_wrong_format(message, entry);
+    if (entries->result == KAFKA_READ_OK && (is_format_wrong || has_invalid_header(message, entry))) {
+        const struct input input =
+            make_input(message, entries->set->partition, rejection, is_format_wrong ? WRONG_FORMAT : INVALID_HEADER);
+        kafka_backlog_add(state->backlog, &input);
+    } else {
+        await_rejection(state, message, entries->set->partition, rejection);
     }
-    unsigned invalid = message->info.is_request ? INVALID_ANYWHERE | INVALID_IN_PRODUCE : INVALID_ANYWHERE;
-    if (entry->kind == KAFKA_ENTRY_BATCH && (kafka_batch_check_header(&entry->batch) & invalid) != 0) {
-        add_batch(state, message, entries, INVALID_HEADER);
+}
+
+static void on_error(void *context, const struct kafka_decoded *response, const struct kafka_response_error *error)
+{
+    const struct state *state = context;
+
+    if (response->info.api_key != KAFKA_API_PRODUCE) {
+        return;
     }
+    const struct kafka_partition *partition = kafka_partition_intern(response->history->model->topics, &error->ref);
+    struct input *input =
+        kafka_lru_find(state->rejectable, &(struct kafka_key){.partition = partition, .object = response->exchange});
+    if (input != NULL && kafka_rejection_may_cause(input->rejection, error->code)) {
+        kafka_backlog_add(state->backlog, input);
+    }
+    kafka_lru_remove(state->rejectable, input);
 }
 
 /* Returns whether the client has been waiting since a violation, for a response or for the rest of one. */
@@ -284,12 +384,13 @@ static void report_series(struct kafka_finding_report *report, const struct seri
     kafka_tally_describe(report, tally, finding);
 }
 
-static void report_findings(const void *state, struct kafka_finding_report *report)
+static void report_findings(const void *context, struct kafka_finding_report *report)
 {
+    const struct state *state = context;
     const struct kafka_links links = kafka_links_collect(report);
     struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct series));
 
-    for (const struct series *each = NULL; (each = kafka_lru_next(state, each)) != NULL;) {
+    for (const struct series *each = NULL; (each = kafka_lru_next(state->series, each)) != NULL;) {
         struct series *copy = kafka_lru_get(all, kafka_lru_key(each));
         *copy = *each;
         if (each->first != NULL) {
@@ -307,4 +408,10 @@ static void report_findings(const void *state, struct kafka_finding_report *repo
 }
 
 const struct kafka_detector kafka_violations_detector = {
-    .create = create, .on_event = on_event, .on_entry_end = on_entry_end, .report = report_findings};
+    .create = create,
+    .on_event = on_event,
+    .on_set = on_set,
+    .on_entry_end = on_entry_end,
+    .on_error = on_error,
+    .report = report_findings,
+};

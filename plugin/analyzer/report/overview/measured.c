@@ -963,7 +963,8 @@ static const char *describe_gap(const struct context *context)
                                   kafka_plural((int64_t)unread));
     }
     if (expected > 0 && responses == 0) {
-        wmem_strbuf_append(text, ", no responses captured");
+        wmem_strbuf_append(text,
+                           kafka_has_missing_bytes(&coverage) ? ", no responses captured" : ", no responses read");
     } else if (kafka_list_count(context->measured->clients) == 0 && context->measured->unmatched > 0) {
         wmem_strbuf_append(text, ", no requests captured");
     } else if (kafka_list_count(context->measured->clients) == 0 && wmem_strbuf_get_len(text) == 0) {

@@ -149,9 +149,7 @@ static void add_response(struct latency *latency, struct key key)
 {
     const struct kafka_exchange *exchange = latency->message->pdu->exchange;
     const struct kafka_times times = kafka_times_get(exchange);
-    nstime_t elapsed;
-
-    nstime_delta(&elapsed, &latency->message->pinfo->abs_ts, &exchange->request_time);
+    const nstime_t elapsed = kafka_response_time(exchange, &latency->message->pinfo->abs_ts);
     int64_t processing = MAX(kafka_times_processing(&times, &elapsed), 0);
     const int64_t components[COMPONENT_COUNT] = {processing,    times.queued,     times.throttled,
                                                  times.waiting, times.network,    times.transfer,

@@ -160,9 +160,8 @@ static void set_latency(struct kafka_cell *row, const struct kafka_tapped *messa
 {
     const struct kafka_exchange *exchange = message->pdu->exchange;
     struct kafka_times times = kafka_times_get(exchange);
-    int64_t latency = kafka_time_between(&exchange->request_time, &message->pinfo->abs_ts);
-    const nstime_t elapsed = {(time_t)(latency / (1000 * KAFKA_MILLISECOND)),
-                              (int)(latency % (1000 * KAFKA_MILLISECOND))};
+    const nstime_t elapsed = kafka_response_time(exchange, &message->pinfo->abs_ts);
+    int64_t latency = kafka_time_between(&(nstime_t){0}, &elapsed);
 
     row[COLUMN_LATENCY] = kafka_cell_nanoseconds(latency);
     if (!exchange->is_consecutive || exchange->follows_unseen) {

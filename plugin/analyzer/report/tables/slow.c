@@ -84,13 +84,12 @@ static void on_message(struct kafka_table_run *run, const struct kafka_tapped *m
     struct slow *slow = run->state;
     const struct kafka_exchange *exchange = message->pdu->exchange;
     const packet_info *pinfo = message->pinfo;
-    nstime_t elapsed;
 
     if (message->pdu->kind != KAFKA_PDU_RESPONSE || exchange == NULL) {
         return;
     }
     const struct kafka_times times = kafka_times_get(exchange);
-    nstime_delta(&elapsed, &pinfo->abs_ts, &exchange->request_time);
+    const nstime_t elapsed = kafka_response_time(exchange, &pinfo->abs_ts);
     int64_t busy = kafka_times_busy(&times, &elapsed);
     unsigned rank = find_rank(slow->responses, busy);
     if (rank == slow->limit) {

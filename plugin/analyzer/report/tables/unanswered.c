@@ -126,6 +126,8 @@ static const char *find_reason(wmem_allocator_t *scope, const struct request *re
         return wmem_strdup_printf(scope, "answered by %s", request->connection->foreign);
     case KAFKA_UNANSWERED_NOT_CAPTURED:
         return "response not captured";
+    case KAFKA_UNANSWERED_PASSED_OVER:
+        return "a later request was answered";
     case KAFKA_UNANSWERED_NOT_DECRYPTED:
         return "response not decrypted";
     case KAFKA_UNANSWERED_CLOSED_BY_BROKER:
