@@ -227,12 +227,18 @@ bool kafka_has_known_version(const struct kafka_exchange *exchange)
     return api != NULL && kafka_versions_has(api->request->versions, exchange->api_version);
 }
 
-/* Puts a request in flight. It replaces one with the same ID that a later response has passed over. */
+/* Returns whether a request that a later response has passed over has lost its own, rather than getting it late. */
+static bool may_have_lost_response(const struct kafka_connection *connection)
+{
+    return !connection->is_intact || kafka_may_lack_messages(connection, false);
+}
+
+/* Puts a request in flight. It replaces one with the same ID whose response is lost. */
 static void add_in_flight(struct kafka_connection *connection, struct kafka_exchange *exchange)
 {
     struct kafka_exchange *older = kafka_connection_peek(connection, exchange->correlation_id);
 
-    if (older != NULL && older->number <= connection->last_answered) {
+    if (older != NULL && older->number <= connection->last_answered && may_have_lost_response(connection)) {
         kafka_in_flight_remove(&connection->in_flight, older);
     }
     kafka_in_flight_add(&connection->in_flight, connection->scope, exchange);
@@ -431,7 +437,9 @@ void kafka_connection_add_response(struct kafka_connection *connection, uint32_t
     }
     /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
     if (exchange->number > connection->last_answered) {
-        remove_passed_over(connection, exchange);
+        if (may_have_lost_response(connection)) {
+            remove_passed_over(connection, exchange);
+        }
         connection->last_answered = exchange->number;
         /* The bytes that seemed to be lost responses may have been this one, so count again from here. */
         connection->last_responded = 0;

@@ -3,6 +3,8 @@
 
 #include "stream/claim.h"
 
+#include <string.h>
+
 #include "wire/fit.h"
 #include "wire/header.h"
 #include "wire/mistakes/body.h"
@@ -32,6 +34,15 @@ static bool starts_with_valid_request(const struct kafka_call *call)
     return kafka_fit_known_request(&bytes) != KAFKA_FIT_NONE;
 }
 
+/* Its startup message reads as Metadata v0, with the name of a parameter in place of the correlation ID. */
+static bool may_be_postgresql(const struct kafka_cursor *request)
+{
+    const uint8_t *header = request->data + request->offset;
+
+    return kafka_need(request, KAFKA_REQUEST_FIXED_SIZE) == KAFKA_OK && memcmp(header, "\0\3\0\0", 4) == 0 &&
+           g_ascii_isalpha((char)header[4]);
+}
+
 /*
  * Returns whether the call starts with a request that would be valid but for one mistake (wire/mistakes/), or is
  * exactly one invalid request of a known API and version.
@@ -49,7 +60,7 @@ static bool starts_with_faulty_request(const struct kafka_call *call)
         return false;
     }
     const struct kafka_cursor bytes = kafka_pdu_at(call, 0, kafka_length_at(call, 0));
-    if (bytes.limit == call->length && kafka_has_known_type(&bytes)) {
+    if (bytes.limit == call->length && kafka_has_known_type(&bytes) && !may_be_postgresql(&bytes)) {
         return true;
     }
     return (kafka_find_request_readings(&bytes, &call->connection->trials).kinds & 1U << KAFKA_READING_HEADER) != 0;

@@ -460,8 +460,8 @@ static bool is_certain(const struct kafka_decoded *message)
         return false;
     }
     /* Exported PDUs have no TCP header, but each is a whole message. */
-    bool may_have_gaps = kafka_may_lack_messages(connection, true) || kafka_may_lack_messages(connection, false);
-    if (connection->tcp != NULL && may_have_gaps) {
+    bool may_lack_responses = !message->info.is_request && kafka_may_lack_messages(connection, false);
+    if (connection->tcp != NULL && (may_lack_responses || kafka_may_lack_messages(connection, true))) {
         return false;
     }
     return message->info.is_request || (exchange->is_consecutive && !connection->repeats_ids);

@@ -48,32 +48,27 @@ static uint32_t linear_crc(const uint8_t *bytes, size_t size, size_t padding)
     return ~crc;
 }
 
-/* Adds the bytes of a segment at stream offset `start` to a digest's copy. Returns whether a whole copy differs. */
-static bool differs(struct digest *digest, wmem_allocator_t *scope, const struct kafka_tcp_segment *segment,
-                    int64_t start)
+/* Adds `bytes` at `piece`, a part of a digest's span, to its copy. Returns whether a whole copy differs. */
+static bool differs(struct digest *digest, wmem_allocator_t *scope, const uint8_t *bytes, struct kafka_tcp_span piece)
 {
     int64_t end = digest->start + digest->length;
-    struct kafka_tcp_span piece = {MAX(start, digest->start), MIN(start + segment->length, end)};
 
-    if (piece.start >= piece.end) {
-        return false;
-    }
     if (piece.end - piece.start == digest->length) {
-        return linear_crc(segment->payload + (piece.start - start), digest->length, 0) != digest->crc;
+        return linear_crc(bytes, digest->length, 0) != digest->crc;
     }
     if (digest->copy == NULL) {
         digest->copy = wmem_new0(scope, struct copy);
     }
     struct copy *copy = digest->copy;
-    /* Each byte must count once. */
-    piece.start = kafka_ranges_next_gap(&copy->captured, piece.start);
-    piece.end -= piece.start < piece.end ? kafka_ranges_overlap(&copy->captured, piece) : 0;
-    if (piece.start >= piece.end || kafka_ranges_overlap(&copy->captured, piece) > 0) {
+    /* Each byte must count once, so remove the known ones at both ends. */
+    struct kafka_tcp_span fresh = {kafka_ranges_next_gap(&copy->captured, piece.start), piece.end};
+    fresh.end -= kafka_ranges_overlap(&copy->captured, fresh);
+    if (fresh.start >= fresh.end || kafka_ranges_overlap(&copy->captured, fresh) > 0) {
         return false;
     }
-    kafka_ranges_add(&copy->captured, scope, piece);
-    copy->crc ^= linear_crc(segment->payload + (piece.start - start), (size_t)(piece.end - piece.start),
-                            (size_t)(end - piece.end));
+    kafka_ranges_add(&copy->captured, scope, fresh);
+    copy->crc ^=
+        linear_crc(bytes + (fresh.start - piece.start), (size_t)(fresh.end - fresh.start), (size_t)(end - fresh.end));
     return kafka_ranges_next_gap(&copy->captured, digest->start) == end && copy->crc != digest->crc;
 }
 
@@ -92,8 +87,15 @@ static void make_room(struct kafka_digests *digests, const struct kafka_tcp_flow
     digests->all = wmem_realloc(flow->tcp->all->scope, digests->all, digests->capacity * sizeof *digests->all);
 }
 
-static void add_digest(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, int64_t start)
+/* Adds a digest for `span`, a part of the segment. */
+static void add_digest(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span)
 {
+    const uint8_t *bytes = segment->payload + (span.start - (flow->segment_end - segment->length));
+    uint32_t length = (uint32_t)(span.end - span.start);
+
+    if (span.end <= span.start) {
+        return;
+    }
     if (flow->digests == NULL) {
         flow->digests = wmem_new0(flow->tcp->all->scope, struct kafka_digests);
     }
@@ -102,33 +104,55 @@ static void add_digest(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
         make_room(digests, flow);
     }
     digests->all[digests->count++] = (struct digest){
-        .start = start,
-        .length = segment->length,
-        .frame = segment->at.frame,
-        .crc = linear_crc(segment->payload, segment->length, 0),
-    };
+        .start = span.start, .length = length, .frame = segment->at.frame, .crc = linear_crc(bytes, length, 0)};
+}
+
+/* Compares a segment at `span` with the digests that it overlaps, and adds their spans to `known`. */
+static void compare(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span,
+                    struct kafka_ranges *known)
+{
+    struct kafka_tcp *tcp = flow->tcp;
+
+    for (uint32_t i = 0; flow->digests != NULL && i < flow->digests->count; i++) {
+        struct digest *digest = &flow->digests->all[i];
+        const struct kafka_tcp_span piece = {MAX(span.start, digest->start),
+                                             MIN(span.end, digest->start + digest->length)};
+        /* A keep-alive repeats the position of the last byte, with any value. */
+        bool may_be_keep_alive = segment->length == 1 && digest->length == 1;
+        if (piece.start >= piece.end || may_be_keep_alive) {
+            continue;
+        }
+        kafka_ranges_add(known, NULL, piece);
+        if (differs(digest, tcp->all->scope, segment->payload + (piece.start - span.start), piece) &&
+            !kafka_has_conflict(tcp, digest->frame)) {
+            tcp->conflict_frame = digest->frame;
+        }
+    }
 }
 
 void kafka_conflicts_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment)
 {
-    struct kafka_tcp *tcp = flow->tcp;
-    /* A single byte may be the arbitrary payload of a keep-alive or a window probe. */
-    bool has_data = segment->length > 1 && segment->captured == segment->length;
+    bool has_data =
+        segment->length > 0 && segment->captured == segment->length && (segment->flags & KAFKA_TCP_RST) == 0;
+    /* The byte of a window probe may have any value. */
+    bool is_probe = segment->length == 1 && flow->probe_end == flow->segment_end;
 
     /* TLS detects damaged bytes by itself. */
-    if (!has_data || (segment->flags & KAFKA_TCP_RST) != 0 || tcp->has_tls_handshake) {
+    if (!has_data || is_probe || flow->tcp->has_tls_handshake) {
         return;
     }
-    int64_t start = flow->segment_end - segment->length;
+    struct kafka_tcp_span span = {flow->segment_end - segment->length, flow->segment_end};
+    struct kafka_ranges known = {0};
     bool has_new_bytes = flow->last_payload.frame == segment->at.frame;
-    bool may_overlap = !has_new_bytes || flow->defects.late_frame == segment->at.frame;
-    for (uint32_t i = 0; may_overlap && flow->digests != NULL && i < flow->digests->count; i++) {
-        struct digest *digest = &flow->digests->all[i];
-        if (differs(digest, tcp->all->scope, segment, start) && !kafka_has_conflict(tcp, digest->frame)) {
-            tcp->conflict_frame = digest->frame;
-        }
+    if (!has_new_bytes || flow->defects.late_frame == segment->at.frame) {
+        compare(flow, segment, span, &known);
     }
-    if (has_new_bytes) {
-        add_digest(flow, segment, start);
+    /* Digest only the new bytes, because reassembly uses only those. */
+    for (uint32_t i = 0; has_new_bytes && i <= known.count; i++) {
+        const struct kafka_tcp_span next =
+            i < known.count ? known.spans[i] : (struct kafka_tcp_span){span.end, span.end};
+        add_digest(flow, segment, (struct kafka_tcp_span){span.start, next.start});
+        span.start = next.end;
     }
+    wmem_free(NULL, known.spans);
 }

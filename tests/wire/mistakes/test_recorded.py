@@ -49,6 +49,7 @@ FAULTS = {
     "api-versions-with-header-v1": (BROKER, "Would parse with header version 1 instead of 0."),
     "tagged-struct-without-tags": (BROKER, "Would parse without the tag section of CurrentLeader."),
     "null-auth-bytes": (BROKER, "AuthBytes is null, which version 1 does not allow."),
+    "linked-lz4-blocks": (CLIENT, "The records are invalid: lz4 blocks must be independent, not linked."),
     "stub-response": (BROKER, None),
     "records-length-overflow": (BROKER, None),
     "two-fields-missing": (BROKER, None),
@@ -147,10 +148,9 @@ def test_message_is_shown(tshark: Tshark, name: str, frame: int, field: str, val
     [
         ("null-array-as-int32", "with int32 instead of compact array lengths"),
         ("subscription-of-older-version", "declares version 1 but is encoded as version 0"),
-        ("linked-lz4-blocks", "lz4 blocks must be independent"),
     ],
 )
 def test_mistakes_that_are_no_violation(tshark: Tshark, name: str, text: str) -> None:
-    """Widely used clients make the first two, and work. The third is valid lz4, which only Kafka rejects."""
+    """Widely used clients make these, and work."""
     assert faults(path_of(name)) == []
     assert any(text in expert.message for expert in second_pass(tshark, name).kafka_experts)

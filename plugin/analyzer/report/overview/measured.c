@@ -962,11 +962,11 @@ static const char *describe_gap(const struct context *context)
         wmem_strbuf_append_printf(text, ", %s%" PRIu64 " message%s not read", kafka_unread_qualifier(&coverage), unread,
                                   kafka_plural((int64_t)unread));
     }
+    const char *verb = kafka_has_missing_bytes(&coverage) ? "captured" : "read";
     if (expected > 0 && responses == 0) {
-        wmem_strbuf_append(text,
-                           kafka_has_missing_bytes(&coverage) ? ", no responses captured" : ", no responses read");
+        wmem_strbuf_append_printf(text, ", no responses %s", verb);
     } else if (kafka_list_count(context->measured->clients) == 0 && context->measured->unmatched > 0) {
-        wmem_strbuf_append(text, ", no requests captured");
+        wmem_strbuf_append_printf(text, ", no requests %s", verb);
     } else if (kafka_list_count(context->measured->clients) == 0 && wmem_strbuf_get_len(text) == 0) {
         wmem_strbuf_append(text, ", no messages read");
     }
