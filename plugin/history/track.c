@@ -39,6 +39,7 @@
 #include "net/copies.h"
 #include "net/deferred/deferred.h"
 #include "wire/key_fields.h"
+#include "wire/mistakes/body.h"
 #include "wire/schema/errors.h"
 #include "wire/secret.h"
 
@@ -657,6 +658,21 @@ static void track_unknown_secrets(const struct kafka_decoded *request, const str
     }
 }
 
+/* Returns whether the client ID of an invalid request is new on the connection, and a reading says that it is none. */
+static bool has_disputed_client_id(const struct kafka_connection *connection, const struct kafka_cursor *bytes)
+{
+    struct kafka_cursor cursor = *bytes;
+    struct kafka_request_header header;
+
+    if (kafka_read_request_header(&cursor, &header) != KAFKA_OK || header.client_id_status != KAFKA_OK) {
+        return false;
+    }
+    const struct kafka_name id = {cursor.data + header.client_id.offset, header.client_id.length};
+    const struct kafka_identity *earlier = connection->identity;
+    bool is_known = earlier != NULL && kafka_names_equal(&id, &earlier->names[KAFKA_IDENTITY_CLIENT_ID]);
+    return id.length > 0 && !is_known && kafka_may_have_other_client_id(bytes);
+}
+
 static void track_sender(struct kafka_decoded *request, const struct kafka_cursor *bytes)
 {
     struct kafka_connection *connection = request->connection;
@@ -691,7 +707,8 @@ static void track_message(struct kafka_decoded *message, struct kafka_pdu *pdu, 
             kafka_authentications_track(&connection->authentications, history->scope, has_token ? &unchecked : info);
     }
     if (info->is_request) {
-        pdu->has_doubtful_client_id = kafka_connection_doubts_client_id(connection, bytes);
+        pdu->has_doubtful_client_id = kafka_connection_doubts_client_id(connection, bytes) ||
+                                      (pdu->is_invalid && has_disputed_client_id(connection, bytes));
         track_sender(message, &valid);
     }
     kafka_connection_track_unreadable(connection);

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "host/label.h"
+#include "host/tree.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"
 #include "view/packet.h"
@@ -27,7 +29,7 @@ static const char *find_mistake(struct kafka_show *show, size_t captured)
     if (decoded->mistake == NULL && decoded->message != NULL && captured >= tvb_reported_length(show->tvb)) {
         const struct kafka_body body = {
             decoded->message, decoded->version, {show->data, decoded->start, captured, captured}};
-        const struct kafka_readings readings = kafka_find_versions(&body);
+        const struct kafka_readings readings = kafka_find_body_readings(&body, show->is_request);
         decoded->mistake = wmem_strdup(show->pinfo->pool, readings.mistake.text);
     }
     return decoded->mistake != NULL ? decoded->mistake : "";
@@ -35,6 +37,11 @@ static const char *find_mistake(struct kafka_show *show, size_t captured)
 
 /* Data up to this size is a length, a count or stray bytes rather than a secret, unless the message has secrets. */
 #define MAX_UNMASKED_SIZE 4
+
+static bool is_trailing(const struct kafka_problem *problem)
+{
+    return problem->kind == KAFKA_PROBLEM_TRAILING_BYTES || problem->kind == KAFKA_PROBLEM_TAG_EXCESS;
+}
 
 /* Adds an item for the offending bytes. Returns it, or the PDU's item if none could be added. */
 static proto_item *add_problem_item(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem,
@@ -45,12 +52,18 @@ static proto_item *add_problem_item(struct kafka_show *show, proto_tree *tree, c
     }
     size_t end = problem->offset + problem->length;
     size_t length = end <= captured ? problem->length : captured - problem->offset;
-    bool is_trailing = problem->kind == KAFKA_PROBLEM_TRAILING_BYTES || problem->kind == KAFKA_PROBLEM_TAG_EXCESS;
-    int hf = is_trailing ? hf_kafka_undecoded : hf_kafka_problem;
+    int hf = is_trailing(problem) ? hf_kafka_undecoded : hf_kafka_problem;
     if (length <= MAX_UNMASKED_SIZE && !show->masks_values) {
         return proto_tree_add_item(tree, hf, show->tvb, (int)problem->offset, (int)length, ENC_NA);
     }
     return kafka_add_raw(show->pinfo, tree, hf, show->tvb, problem->offset, length);
+}
+
+void kafka_label_problem(const struct kafka_show *show, proto_item *item, const char *text)
+{
+    if (item != show->item && kafka_tree_is_visible(show->tree)) {
+        proto_item_set_text(item, "Problem: %c%s", g_ascii_toupper(*text), text + 1);
+    }
 }
 
 static bool is_stray(const struct kafka_show *show, const struct kafka_problem *problem, size_t captured)
@@ -84,6 +97,29 @@ static expert_field *expert_of(const struct kafka_problem *problem)
     return problem->kind == KAFKA_PROBLEM_LENGTH ? expert_of_length(problem->field) : by_kind[problem->kind];
 }
 
+/* Reports a problem that is the sender's fault. `item` is from add_problem_item(). */
+static void show_defect(struct kafka_show *show, proto_tree *tree, proto_item *item,
+                        const struct kafka_problem *problem, const char *description, const char *mistake)
+{
+    const char *remark = mistake;
+
+    if (*mistake != '\0') {
+        bool lacks_item = problem->length == 0 && kafka_tree_is_visible(tree) && kafka_show_can_add_item(show);
+        if (lacks_item) {
+            item = kafka_add_label(tree, show->tvb, problem->offset, 0);
+        }
+        kafka_label_problem(show, item, mistake);
+    } else if (!is_trailing(problem)) {
+        kafka_label_problem(show, item, description);
+    }
+    bool is_failure = problem->kind == KAFKA_PROBLEM_NULL || kafka_problem_fails_parse(problem, show->is_request);
+    if (*mistake == '\0' && show->has_failed && is_failure) {
+        remark = "parsing failed here, but the mistake may be earlier";
+    }
+    kafka_expert_add_format(show->pinfo, item, expert_of(problem), "%s%s%s", description, *remark != '\0' ? "; " : "",
+                            remark);
+}
+
 void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct kafka_problem *problem, size_t captured)
 {
     packet_info *pinfo = show->pinfo;
@@ -101,9 +137,7 @@ void kafka_show_problem(struct kafka_show *show, proto_tree *tree, const struct 
     } else if (problem->kind == KAFKA_PROBLEM_TRAILING_BYTES && is_stray(show, problem, captured)) {
         kafka_expert_add(pinfo, item, &ei_kafka_stray_bytes);
     } else {
-        const char *mistake = find_mistake(show, captured);
-        kafka_expert_add_format(pinfo, item, expert_of(problem), "%s%s%s", description.text,
-                                *mistake != '\0' ? "; " : "", mistake);
+        show_defect(show, tree, item, problem, description.text, find_mistake(show, captured));
     }
 }
 

@@ -25,4 +25,7 @@ void kafka_check_array(const struct kafka_show *show, proto_item *item, const st
 /* Returns a static phrase that explains why a message is truncated. The caller appends a space and the field name. */
 const char *kafka_truncated_reason(const packet_info *pinfo);
 
+/* Replaces the bytes in the label of a problem's item with a clause, which must not be empty. Spares the PDU's item. */
+void kafka_label_problem(const struct kafka_show *show, proto_item *item, const char *text);
+
 #endif

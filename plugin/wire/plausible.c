@@ -13,6 +13,9 @@
 
 #define PORT_MAX 65535
 
+/* From here on, the first byte of an int32 is not zero. As a throttle time, it is more than four hours. */
+#define UNUSUAL_MIN (1 << 24)
+
 #define UNKNOWN_TAG_MAX 15
 
 #define RECORDS_LENGTH_OFFSET 8
@@ -89,14 +92,49 @@ static bool is_plausible_record_set(const struct plausibility *walk, const struc
     return entry[RECORDS_MAGIC_OFFSET] <= RECORDS_MAGIC_MAX && (int32_t)kafka_load32(entry + RECORDS_LENGTH_OFFSET) > 0;
 }
 
+static bool is_plausible_leaf(const struct plausibility *walk, const struct kafka_leaf *leaf)
+{
+    switch (leaf->field->type) {
+    case KAFKA_TYPE_STRING:
+        return is_plausible_string(walk, leaf);
+    case KAFKA_TYPE_RECORDS:
+        return is_plausible_record_set(walk, leaf);
+    case KAFKA_TYPE_INT8:
+    case KAFKA_TYPE_INT16:
+    case KAFKA_TYPE_INT32:
+    case KAFKA_TYPE_INT64:
+        return is_plausible_integer(leaf->field->meaning, leaf->integer);
+    default:
+        return true;
+    }
+}
+
+/* A misread string often starts with the length or the small number that precedes or replaces it. */
+static bool starts_with_control(const struct plausibility *walk, const struct kafka_leaf *leaf)
+{
+    const struct kafka_span *value = &leaf->value;
+    bool has_text = leaf->field->type == KAFKA_TYPE_STRING && value->length > 0 && value->offset < walk->captured;
+
+    return has_text && walk->data[value->offset] < ' ';
+}
+
+bool kafka_is_usual_value(const struct kafka_cursor *cursor, const struct kafka_leaf *leaf, bool is_request)
+{
+    const struct plausibility walk = {.data = cursor->data, .captured = cursor->captured, .is_request = is_request};
+
+    switch (leaf->field->meaning) {
+    case KAFKA_MEANING_THROTTLE_TIME:
+    case KAFKA_MEANING_PARTITION:
+    case KAFKA_MEANING_GENERATION:
+        return leaf->integer >= -1 && leaf->integer < UNUSUAL_MIN;
+    default:
+        return is_plausible_leaf(&walk, leaf) && !starts_with_control(&walk, leaf);
+    }
+}
+
 static void hash_field(struct plausibility *walk, const struct kafka_field *field, size_t offset)
 {
-    uint64_t value = walk->layout ^ ((uint64_t)(uintptr_t)field + offset);
-
-    /* The splitmix64 finalizer. */
-    value = (value ^ value >> 30) * 0xbf58476d1ce4e5b9U;
-    value = (value ^ value >> 27) * 0x94d049bb133111ebU;
-    walk->layout = value ^ value >> 31;
+    walk->layout = kafka_mix_layout(walk->layout, (uint64_t)(uintptr_t)field + offset);
 }
 
 /* Aborts the walk by pretending that the capture ends here. */
@@ -111,27 +149,8 @@ static void on_leaf(void *context, const struct kafka_leaf *leaf)
     struct plausibility *walk = context;
 
     hash_field(walk, leaf->field, leaf->offset);
-    switch (leaf->field->type) {
-    case KAFKA_TYPE_STRING:
-        if (!is_plausible_string(walk, leaf)) {
-            fail(walk);
-        }
-        break;
-    case KAFKA_TYPE_RECORDS:
-        if (!is_plausible_record_set(walk, leaf)) {
-            fail(walk);
-        }
-        break;
-    case KAFKA_TYPE_INT8:
-    case KAFKA_TYPE_INT16:
-    case KAFKA_TYPE_INT32:
-    case KAFKA_TYPE_INT64:
-        if (!is_plausible_integer(leaf->field->meaning, leaf->integer)) {
-            fail(walk);
-        }
-        break;
-    default:
-        break;
+    if (!is_plausible_leaf(walk, leaf)) {
+        fail(walk);
     }
 }
 

@@ -22,4 +22,19 @@ struct kafka_trial_parse kafka_check_plausibility(const struct kafka_cursor *cur
                                                   const struct kafka_message *message, int16_t version,
                                                   bool is_request);
 
+/*
+ * Returns whether a value that was read from `cursor` is plausible. It also rejects some values that are legal,
+ * so use it only on a message that is known to be invalid.
+ */
+bool kafka_is_usual_value(const struct kafka_cursor *cursor, const struct kafka_leaf *leaf, bool is_request);
+
+/* Adds a value to the hash of a layout, with the splitmix64 finalizer. */
+static inline uint64_t kafka_mix_layout(uint64_t layout, uint64_t value)
+{
+    value ^= layout;
+    value = (value ^ value >> 30) * 0xbf58476d1ce4e5b9U;
+    value = (value ^ value >> 27) * 0x94d049bb133111ebU;
+    return value ^ value >> 31;
+}
+
 #endif

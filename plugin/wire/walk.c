@@ -92,6 +92,11 @@ static const uint8_t fixed_sizes[] = {
     [KAFKA_TYPE_STRUCT] = 0,
 };
 
+size_t kafka_fixed_size(enum kafka_type type)
+{
+    return fixed_sizes[type];
+}
+
 static int64_t integer_at(const uint8_t *p, enum kafka_type type)
 {
     switch (type) {
@@ -116,20 +121,24 @@ static enum step walk_fixed(struct walk *walk, const struct kafka_field *field, 
 {
     struct kafka_cursor *cursor = walk->cursor;
     struct kafka_leaf leaf = {.field = field, .index = index, .offset = cursor->offset};
+    enum kafka_type type = field->type;
 
-    leaf.length = fixed_sizes[field->type];
+    if (field == walk->deviation.field && walk->deviation.flags == KAFKA_DEVIATION_TYPE) {
+        type = walk->deviation.type;
+    }
+    leaf.length = fixed_sizes[type];
     enum kafka_status status = kafka_need(cursor, leaf.length);
     if (status != KAFKA_OK) {
         return stop_at(walk, status, field, index, leaf.length);
     }
     const uint8_t *bytes = cursor->data + cursor->offset;
-    if (field->type == KAFKA_TYPE_UUID) {
+    if (type == KAFKA_TYPE_UUID) {
         leaf.value = (struct kafka_span){.offset = cursor->offset, .length = leaf.length};
-    } else if (field->type == KAFKA_TYPE_FLOAT64) {
+    } else if (type == KAFKA_TYPE_FLOAT64) {
         uint64_t bits = kafka_load64(bytes);
         memcpy(&leaf.real, &bits, sizeof leaf.real);
     } else {
-        leaf.integer = integer_at(bytes, field->type);
+        leaf.integer = integer_at(bytes, type);
     }
     cursor->offset += leaf.length;
     walk->visitor->leaf(walk->context, &leaf);

@@ -107,6 +107,9 @@ enum kafka_walk_result {
 enum kafka_walk_result kafka_walk(struct kafka_cursor *cursor, const struct kafka_message *message, int16_t version,
                                   const struct kafka_visitor *visitor, void *context);
 
+/* Returns the encoded size of a type in bytes, or 0 if it varies. */
+size_t kafka_fixed_size(enum kafka_type type);
+
 /* Number of calls of kafka_walk() since Wireshark started. For tests. */
 extern uint64_t kafka_walk_count;
 

@@ -58,7 +58,8 @@ static void check_message(const struct kafka_cursor *bytes)
     check_readings(bytes, (struct kafka_message_type){header.api, header.api_version, .is_request = true});
     if (kafka_find_request_body(bytes, &body)) {
         fuzz_sink = kafka_find_defect(&body).kind;
-        fuzz_sink = kafka_find_versions(&body).count;
+        fuzz_sink = kafka_find_body_readings(&body, true).count;
+        fuzz_sink = kafka_may_have_other_client_id(bytes);
         fuzz_sink = (unsigned)kafka_name_nested_mistake(&body, "consumer").text[0];
     }
     /* The response starts at the correlation ID. */

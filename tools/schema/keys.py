@@ -36,6 +36,7 @@ def write(schema: Schema, errors: list[Error]) -> str:
             "enum kafka_path {",
             "    KAFKA_PATH_NONE,",
             *(f"    {path}," for path in paths),
+            "    KAFKA_PATH_COUNT,",
             "};",
             "",
             "#endif",

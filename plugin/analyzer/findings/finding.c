@@ -58,6 +58,9 @@ struct kafka_advice kafka_finding_advice(const struct kafka_finding *finding)
     if (finding->remedy != NULL) {
         advice.remedy = finding->remedy;
     }
+    if (finding->possible_causes != NULL) {
+        advice.possible_causes = finding->possible_causes;
+    }
     return finding->cause != NULL ? (struct kafka_advice){finding->cause, none, advice.remedy} : advice;
 }
 

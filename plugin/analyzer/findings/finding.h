@@ -35,7 +35,7 @@ int64_t kafka_evidence_duration(const struct kafka_evidence *evidence);
 
 /*
  * Whatever is unknown or does not apply is NULL or -1. Strings must live as long as the report, and renderers escape
- * them. The text states only what the packets show. Guesses belong to the possible causes of the advice.
+ * them. The text states only what the packets show. Guesses belong to the possible causes.
  */
 struct kafka_finding {
     enum kafka_finding_kind kind;
@@ -48,8 +48,9 @@ struct kafka_finding {
     const char *title;      /* the subject and the harm, without a final period */
     const char *observed;   /* sentences */
     const char *cause;      /* sentences that replace the causes of the advice */
-    const char *remedy;     /* sentences that replace the remedy of the advice */
-    const char *topic;      /* from kafka_describe_topic() */
+    const char *const *possible_causes; /* replace those of the advice; ends with NULL */
+    const char *remedy;                 /* sentences that replace the remedy of the advice */
+    const char *topic;                  /* from kafka_describe_topic() */
     int32_t partition;
     int32_t broker;
     const char *group;     /* interned */

@@ -393,6 +393,19 @@ static void add(wmem_allocator_t *scope, wmem_array_t **list, const struct kafka
     kafka_list_add(list, scope, (const void *)&finding, sizeof(struct kafka_finding *));
 }
 
+/* Compares two lists of strings that end with NULL. Either may be NULL itself. */
+static int compare_lists(const char *const *a, const char *const *b)
+{
+    if (a == NULL || b == NULL) {
+        return (a != NULL) - (b != NULL);
+    }
+    while (*a != NULL && g_strcmp0(*a, *b) == 0) {
+        a++;
+        b++;
+    }
+    return g_strcmp0(*a, *b);
+}
+
 /*
  * Orders findings so that those with the same fault compare equal and can be merged. `are_effects` is true for findings
  * listed under a cause. Those show only their titles, so only their kind and error must match. Others also show their
@@ -413,6 +426,9 @@ static int compare_faults(const struct kafka_finding *a, const struct kafka_find
         return is_note ? 1 : -1;
     }
     order = g_strcmp0(a->cause, b->cause);
+    if (order == 0) {
+        order = compare_lists(a->possible_causes, b->possible_causes);
+    }
     if (order != 0) {
         return order;
     }

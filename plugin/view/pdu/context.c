@@ -79,6 +79,14 @@ void kafka_pdu_show_unknown(struct kafka_pdu_view *view)
     }
 }
 
+void kafka_pdu_show_after_invalid_header(struct kafka_pdu_view *view)
+{
+    if (view->readings != NULL && view->readings->count > 0 && view->show.summary != NULL) {
+        kafka_summary_add(view->show.summary, view->readings->mistake.text);
+    }
+    kafka_pdu_show_unknown(view);
+}
+
 void kafka_pdu_show_unparsed(struct kafka_pdu_view *view)
 {
     kafka_pdu_show_unknown(view);
@@ -149,11 +157,12 @@ static void show_corrected_mistake(struct kafka_pdu_view *view)
         size_t size = view->cursor.offset - view->header_offset;
         proto_item *item =
             proto_tree_add_item(show->tree, hf_kafka_problem, show->tvb, (int)view->header_offset, (int)size, ENC_NA);
+        kafka_label_problem(show, item, view->readings->mistake.text);
         kafka_expert_add_format(show->pinfo, item, &ei_kafka_wrong_header, "%s",
                                 kafka_clause_capitalize(view->readings->mistake).text);
     }
     kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_assumed_reading, "Decoded %s (assumed)",
-                            show->decoded.mistake + strlen(KAFKA_WOULD_PARSE));
+                            show->decoded.mistake + strlen(KAFKA_SENT));
 }
 
 /* Returns whether to mask all values, because a secret may be in the place of any. Call after setting has_failed. */

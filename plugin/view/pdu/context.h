@@ -82,6 +82,9 @@ void kafka_pdu_show_body(struct kafka_pdu_view *view, const struct kafka_message
 /* Ends the header section and shows the remaining captured bytes as a raw body. */
 void kafka_pdu_show_unknown(struct kafka_pdu_view *view);
 
+/* Like kafka_pdu_show_unknown(), but also adds the readings, if any, to the Info column. */
+void kafka_pdu_show_after_invalid_header(struct kafka_pdu_view *view);
+
 /* Like kafka_pdu_show_unknown(), but also reports a truncated message. Use it if no parser has reported that. */
 void kafka_pdu_show_unparsed(struct kafka_pdu_view *view);
 

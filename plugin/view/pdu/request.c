@@ -45,6 +45,21 @@ static bool has_misread_client_id(const struct kafka_pdu_view *view)
     return !is_corrected && kafka_pdu_has_misread_client_id(view->show.pdu, &bytes);
 }
 
+static void show_invalid_client_id_length(struct kafka_pdu_view *view, size_t offset)
+{
+    const struct kafka_show *show = &view->show;
+    bool has_readings = view->readings != NULL && view->readings->count > 0;
+    proto_item *item = proto_tree_add_item(show->tree, hf_kafka_problem, show->tvb, (int)offset, 2, ENC_NA);
+    struct kafka_clause defect = {""};
+
+    kafka_clause_append(&defect, "The client ID has invalid length %d: %zu bytes remain",
+                        tvb_get_ntohis(show->tvb, (int)offset), kafka_declared_remaining(&view->cursor) - 2);
+    const char *mistake = has_readings ? view->readings->mistake.text : "";
+    kafka_label_problem(show, item, has_readings ? mistake : defect.text);
+    kafka_expert_add_format(show->pinfo, item, &ei_kafka_bad_string_length, "%s%s%s", defect.text,
+                            has_readings ? "; " : "", mistake);
+}
+
 /* Shows the client ID, or an expert info if it could not be parsed. */
 static void show_client_id(struct kafka_pdu_view *view)
 {
@@ -73,12 +88,7 @@ static void show_client_id(struct kafka_pdu_view *view)
         kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_short,
                                 "Message too short: it ends inside the header");
     } else {
-        const char *mistake = view->readings != NULL ? view->readings->mistake.text : "";
-        item = proto_tree_add_item(view->show.tree, hf_kafka_problem, view->show.tvb, (int)offset, 2, ENC_NA);
-        kafka_expert_add_format(view->show.pinfo, item, &ei_kafka_bad_string_length,
-                                "The client ID has invalid length %d: %zu bytes remain%s%s",
-                                tvb_get_ntohis(view->show.tvb, (int)offset),
-                                kafka_declared_remaining(&view->cursor) - 2, *mistake != '\0' ? "; " : "", mistake);
+        show_invalid_client_id_length(view, offset);
     }
 }
 
@@ -194,6 +204,6 @@ void kafka_request_show(struct kafka_pdu_view *view)
     if (header_complete) {
         kafka_pdu_show_body(view, header->api->request, header->known_version);
     } else {
-        kafka_pdu_show_unknown(view);
+        kafka_pdu_show_after_invalid_header(view);
     }
 }

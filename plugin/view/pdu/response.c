@@ -95,7 +95,7 @@ static void show_known_response(struct kafka_pdu_view *view)
     if (header_complete) {
         show_response_body(view);
     } else {
-        kafka_pdu_show_unknown(view);
+        kafka_pdu_show_after_invalid_header(view);
     }
 }
 

@@ -10,7 +10,10 @@
 /* A legacy record has its checksum directly after its length, and before its magic. */
 #define LEGACY_CRC KAFKA_BATCH_LEADER_EPOCH
 
-/* The offsets from which encoders count the length of a batch by mistake. It must count from the leader epoch. */
+/*
+ * The offsets from which encoders count the length of a batch by mistake. It must count from the leader epoch. No row
+ * can fit together with the other byte order, which changes a number by a multiple of 255.
+ */
 static const struct {
     enum kafka_batch_layout start;
     const char *text;
@@ -300,10 +303,13 @@ const char *kafka_name_records_mistake(const struct kafka_batch *batch, struct k
     if (are_records(records, count, ZIGZAG)) {
         return is_compressed ? "the attributes name a codec, but the records are not compressed" : NULL;
     }
+    const char *found = NULL;
+    unsigned fitting = 0;
     for (size_t i = 0; i < G_N_ELEMENTS(mistakes) && !is_compressed; i++) {
         if (are_records(records, count, mistakes[i].encoding)) {
-            return mistakes[i].text;
+            found = mistakes[i].text;
+            fitting++;
         }
     }
-    return NULL;
+    return fitting == 1 ? found : NULL;
 }

@@ -36,7 +36,7 @@ struct kafka_clause kafka_name_checksum_mistake(const uint8_t *entry, size_t siz
 
 /*
  * Explains why the bytes at `records` are not the valid records of `batch`. `is_compressed`: they are the data of a
- * compressed batch that failed to decompress. Returns a static clause, or NULL.
+ * compressed batch that failed to decompress. Returns a static clause, or NULL unless exactly one mistake fits.
  */
 const char *kafka_name_records_mistake(const struct kafka_batch *batch, struct kafka_cursor records,
                                        bool is_compressed);

@@ -22,7 +22,8 @@ enum kafka_reading_kind {
     KAFKA_READING_VERSION,  /* the version of the body, and perhaps of the header with it */
     KAFKA_READING_ENCODING, /* how lengths or tag sections are encoded */
     KAFKA_READING_HEADER,
-    KAFKA_READING_FIELD, /* the presence, length or tag section of one field */
+    KAFKA_READING_FIELD,    /* the presence, length, width or tag section of one field */
+    KAFKA_READING_DECLARED, /* nothing: the sender meant the invalid value */
 };
 
 struct kafka_reading {
@@ -32,14 +33,15 @@ struct kafka_reading {
     int16_t version;
 };
 
-/* The start of every list of readings. */
-#define KAFKA_WOULD_PARSE "would parse "
+/* The start of the clause on a reading. */
+#define KAFKA_SENT "sent "
 
 struct kafka_readings {
-    struct kafka_clause mistake; /* lists them, as in "would parse as version 1, 2"; empty if there are none */
-    unsigned count;              /* consecutive versions with the same layout count once */
-    unsigned kinds;              /* bit n is set if a reading has kind n */
-    struct kafka_reading first;  /* valid unless `count` is 0 */
+    /* Lists them, as in "possibly sent as version 1, or sent without Name", or says what they share. */
+    struct kafka_clause mistake;
+    unsigned count;             /* those with the same layout count once; 0 if `mistake` is empty */
+    unsigned kinds;             /* bit n is set if a reading has kind n */
+    struct kafka_reading first; /* valid unless `count` is 0 */
 };
 
 /* The declared type of a request or response. */
@@ -61,7 +63,13 @@ struct kafka_readings kafka_find_readings(const struct kafka_cursor *bytes, stru
 /* Like kafka_find_readings(), for a request, whose header has its type. */
 struct kafka_readings kafka_find_request_readings(const struct kafka_cursor *bytes, struct kafka_trial_budget *budget);
 
-/* Finds the other versions in which a body without a header is valid, such as one that is nested in a message. */
-struct kafka_readings kafka_find_versions(const struct kafka_body *body);
+/* Like kafka_find_readings(), for a complete body without a header, such as one that is nested in a message. */
+struct kafka_readings kafka_find_body_readings(const struct kafka_body *body, bool is_request);
+
+/*
+ * Returns whether an invalid request has a reading in which the header has no client ID, or another one. `bytes` is
+ * positioned after the length prefix. This takes a few trials only, so it needs no budget.
+ */
+bool kafka_may_have_other_client_id(const struct kafka_cursor *bytes);
 
 #endif

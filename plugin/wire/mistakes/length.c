@@ -64,16 +64,17 @@ size_t kafka_measure_response(const struct kafka_cursor *bytes, int16_t api_key,
 struct kafka_clause kafka_name_length_mistake(const struct kafka_cursor *bytes, size_t header_size, bool is_request)
 {
     uint32_t length = (uint32_t)kafka_declared_remaining(bytes);
+    uint32_t fixed_size = is_request ? KAFKA_REQUEST_FIXED_SIZE : KAFKA_RESPONSE_FIXED_SIZE;
+    const char *without_fixed_part =
+        is_request ? "the length omits the API key, version and correlation ID" : "the length omits the correlation ID";
     const struct {
         uint32_t declared;
-        const char *text;
+        const char *text; /* NULL if the row repeats another */
     } mistakes[] = {
         {GUINT32_SWAP_LE_BE(length), "the length would be right in the other byte order"},
         {length + KAFKA_LENGTH_SIZE, "the length counts its own 4 bytes"},
         {length - (uint32_t)header_size, "the length omits the header"},
-        {length - (is_request ? KAFKA_REQUEST_FIXED_SIZE : KAFKA_RESPONSE_FIXED_SIZE),
-         is_request ? "the length omits the API key, version and correlation ID"
-                    : "the length omits the correlation ID"},
+        {length - fixed_size, fixed_size != header_size ? without_fixed_part : NULL},
         {length + (uint32_t)header_size, "the length counts the header twice"},
     };
     struct kafka_clause clause = {""};
@@ -83,12 +84,13 @@ struct kafka_clause kafka_name_length_mistake(const struct kafka_cursor *bytes, 
         return clause;
     }
     for (size_t i = 0; i < G_N_ELEMENTS(mistakes); i++) {
-        if ((uint32_t)declared == mistakes[i].declared) {
-            kafka_clause_append(&clause, "%s", mistakes[i].text);
-            return clause;
+        if ((uint32_t)declared == mistakes[i].declared && mistakes[i].text != NULL) {
+            (void)kafka_clause_add_possibility(&clause, mistakes[i].text);
         }
     }
-    kafka_clause_append(&clause, "the length is %" PRId32 ", but the message is complete after %" PRIu32 " bytes",
-                        declared, length);
+    if (kafka_clause_is_empty(&clause)) {
+        kafka_clause_append(&clause, "the length is %" PRId32 ", but the message is complete after %" PRIu32 " bytes",
+                            declared, length);
+    }
     return clause;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Names the mistake of a faulty encoder. The modules in this directory try a table of common mistakes on invalid bytes,
- * and name one only if it makes them exactly right. They do a bounded number of trials, and are not meant for valid
- * input.
+ * and name one only if it makes them exactly right. If several do, each is only a possibility. They do a bounded number
+ * of trials, and are not meant for valid input.
  */
 #ifndef KAFKA_WIRE_MISTAKES_MISTAKE_H
 #define KAFKA_WIRE_MISTAKES_MISTAKE_H
@@ -11,10 +11,9 @@
 
 #include <glib.h>
 
-/* A clause in lower case without a period, such as "would parse as version 2". It is empty if there is nothing to say.
- */
+/* A clause in lower case without a period, such as "sent as version 2". It is empty if there is nothing to say. */
 struct kafka_clause {
-    char text[160];
+    char text[224];
 };
 
 static inline bool kafka_clause_is_empty(const struct kafka_clause *clause)
@@ -31,5 +30,14 @@ static inline struct kafka_clause kafka_clause_capitalize(struct kafka_clause cl
 
 /* Appends formatted text, and truncates it if it does not fit. */
 void kafka_clause_append(struct kafka_clause *clause, const char *format, ...) G_GNUC_PRINTF(2, 3);
+
+/*
+ * Adds one of the mistakes that fit the same bytes. From the second on, the clause reads "possibly A, or B". Returns
+ * false if the clause is then truncated.
+ */
+bool kafka_clause_add_possibility(struct kafka_clause *clause, const char *mistake);
+
+/* Returns the mistakes in the text of such a clause, or NULL unless it has several. Free them with g_strfreev(). */
+char **kafka_split_possibilities(const char *text);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "wire/plausible.h"
 #include "wire/secret.h"
 
 static const char *plural(int64_t count)
@@ -129,11 +130,13 @@ struct kafka_clause kafka_describe_misplaced_tag(const struct kafka_tag *tag, in
 }
 
 struct search {
+    const struct kafka_cursor *cursor;
     bool has_problem;
     bool has_only_nulls;
     unsigned count;
     struct kafka_problem problem; /* the first that is a defect */
     struct kafka_tag tag;         /* the first that is misplaced */
+    struct kafka_leaf unusual;    /* the first unusual integer before `problem` */
 };
 
 static bool is_defect(enum kafka_problem_kind kind)
@@ -163,6 +166,17 @@ static void on_problem(void *context, const struct kafka_problem *problem)
     }
 }
 
+static void on_leaf(void *context, const struct kafka_leaf *leaf)
+{
+    struct search *search = context;
+    bool is_searching = !search->has_problem && search->unusual.field == NULL;
+
+    /* The direction matters only for strings. */
+    if (is_searching && kafka_is_integer(leaf->field->type) && !kafka_is_usual_value(search->cursor, leaf, true)) {
+        search->unusual = *leaf;
+    }
+}
+
 static void on_tag_begin(void *context, const struct kafka_tag *tag)
 {
     struct search *search = context;
@@ -176,8 +190,9 @@ struct kafka_defect kafka_find_defect(const struct kafka_body *body)
 {
     struct kafka_visitor visitor = kafka_noop_visitor;
     struct kafka_cursor cursor = body->cursor;
-    struct search search = {.has_only_nulls = true};
+    struct search search = {.cursor = &body->cursor, .has_only_nulls = true};
 
+    visitor.leaf = on_leaf;
     visitor.problem = on_problem;
     visitor.tag_begin = on_tag_begin;
     (void)kafka_walk(&cursor, body->message, body->version, &visitor, &search);
@@ -191,12 +206,16 @@ struct kafka_defect kafka_find_defect(const struct kafka_body *body)
     if (!search.has_problem) {
         return defect;
     }
-    defect.description =
-        kafka_describe_problem(&search.problem, body->version, kafka_has_credentials(body->message->body));
+    bool may_be_secret = kafka_has_credentials(body->message->body);
+    defect.description = kafka_describe_problem(&search.problem, body->version, may_be_secret);
     if (has_only_trailing_bytes) {
         defect.kind = KAFKA_DEFECT_TRAILING_BYTES;
     } else {
         defect.kind = search.has_only_nulls ? KAFKA_DEFECT_VALUE : KAFKA_DEFECT_LAYOUT;
+    }
+    if (defect.kind != KAFKA_DEFECT_VALUE && search.unusual.field != NULL && !may_be_secret) {
+        kafka_clause_append(&defect.description, "; before that, %s has the implausible value %" PRId64,
+                            search.unusual.field->name, search.unusual.integer);
     }
     return defect;
 }

@@ -75,6 +75,7 @@ enum kafka_deviation_flag {
     KAFKA_DEVIATION_INNER_TAGS = 1 << 4, /* of nested structures */
     KAFKA_DEVIATION_FINAL_TAGS = 1 << 5, /* of the message itself */
     KAFKA_DEVIATION_CHARACTERS = 1 << 6, /* the length of a string counts its characters instead of its bytes */
+    KAFKA_DEVIATION_TYPE = 1 << 7,       /* an integer has another width */
 };
 
 /* The fields to which a deviation applies. */
@@ -84,6 +85,7 @@ struct kafka_deviation {
     unsigned flags; /* bitmask of enum kafka_deviation_flag */
     enum kafka_deviation_scope scope;
     const struct kafka_field *field; /* for KAFKA_SCOPE_FIELD; otherwise NULL */
+    enum kafka_type type;            /* for KAFKA_DEVIATION_TYPE: the one that was sent */
 };
 
 /* The schema of a request, response or data message. */
@@ -127,6 +129,11 @@ struct kafka_record_topic {
 
 extern const struct kafka_record_topic kafka_record_topics[];
 extern const size_t kafka_record_topic_count;
+
+static inline bool kafka_is_integer(enum kafka_type type)
+{
+    return type >= KAFKA_TYPE_INT8 && type <= KAFKA_TYPE_UINT32;
+}
 
 /* Returns whether the inclusive range contains `version`. */
 static inline bool kafka_versions_has(struct kafka_versions range, int version)

@@ -311,6 +311,24 @@ static void add_link(const struct kafka_history *history, struct kafka_lru *all,
     kafka_evidence_add(&series->tally.evidence, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
 }
 
+/* States a single mistake as the cause, and several as possible causes. */
+static void describe_mistake(const struct kafka_finding_report *report, struct kafka_finding *finding,
+                             const char *mistake)
+{
+    char **possibilities = kafka_split_possibilities(mistake);
+
+    if (possibilities == NULL) {
+        kafka_finding_explain(report, finding, "%s", kafka_capitalize(report, mistake));
+        return;
+    }
+    const char **sentences = wmem_alloc0_array(report->scope, const char *, g_strv_length(possibilities) + 1);
+    for (size_t i = 0; possibilities[i] != NULL; i++) {
+        sentences[i] = wmem_strdup_printf(report->scope, "%s.", kafka_capitalize(report, possibilities[i]));
+    }
+    finding->possible_causes = sentences;
+    g_strfreev(possibilities);
+}
+
 static void describe_cause(const struct kafka_finding_report *report, struct kafka_finding *finding,
                            const struct series *series)
 {
@@ -321,12 +339,15 @@ static void describe_cause(const struct kafka_finding_report *report, struct kaf
     if (series->rejection != NULL) {
         kafka_finding_explain(report, finding, "The records are invalid: %s", series->rejection->rule);
     } else if (first != NULL && first->mistake != NULL) {
-        kafka_finding_explain(report, finding, "%s", kafka_capitalize(report, first->mistake));
+        describe_mistake(report, finding, first->mistake);
     } else if (may_show_defect) {
         kafka_finding_observe(report, finding, "%s", kafka_capitalize(report, first->defect));
     }
-    if (finding->cause != NULL) {
+    if (finding->cause != NULL || finding->possible_causes != NULL) {
         finding->advice = KAFKA_ADVICE_PROTOCOL_VIOLATION_ENCODER;
+    } else if (first != NULL && first->kind == KAFKA_VIOLATION_MALFORMED) {
+        kafka_finding_observe(report, finding,
+                              "The expert info marks where parsing failed; the mistake may be earlier");
     }
 }
 
