@@ -738,7 +738,7 @@ static void summarize_problems(const struct tree_builder *builder)
     if (mistake != NULL && *mistake != '\0' && builder->owns_summary && show->has_failed) {
         /* Discard the summary: values that were misread are meaningless. */
         kafka_summary_begin(show->summary, show->data, show->is_request);
-        kafka_summary_add(show->summary, mistake);
+        kafka_summarize_mistake(show, mistake);
     } else if (show->has_failed) {
         bool has_error_code = show->api_key == KAFKA_API_API_VERSIONS && !show->is_request;
         kafka_summary_add(show->summary, has_error_code ? "unreadable after the error code" : "unreadable body");

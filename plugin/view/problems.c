@@ -11,6 +11,7 @@
 #include "view/item/fields.h"
 #include "view/packet.h"
 #include "view/secrets.h"
+#include "view/summary/summary.h"
 #include "wire/mistakes/body.h"
 #include "wire/mistakes/problem.h"
 
@@ -64,6 +65,19 @@ void kafka_label_problem(const struct kafka_show *show, proto_item *item, const 
     if (item != show->item && kafka_tree_is_visible(show->tree)) {
         proto_item_set_text(item, "Problem: %c%s", g_ascii_toupper(*text), text + 1);
     }
+}
+
+void kafka_summarize_mistake(const struct kafka_show *show, const char *mistake)
+{
+    char **possibilities = kafka_split_possibilities(mistake);
+
+    if (possibilities == NULL) {
+        kafka_summary_add(show->summary, mistake);
+        return;
+    }
+    kafka_summary_add(show->summary, wmem_strdup_printf(show->pinfo->pool, "possibly %s (1 of %u possibilities)",
+                                                        possibilities[0], g_strv_length(possibilities)));
+    g_strfreev(possibilities);
 }
 
 static bool is_stray(const struct kafka_show *show, const struct kafka_problem *problem, size_t captured)

@@ -28,4 +28,7 @@ const char *kafka_truncated_reason(const packet_info *pinfo);
 /* Replaces the bytes in the label of a problem's item with a clause, which must not be empty. Spares the PDU's item. */
 void kafka_label_problem(const struct kafka_show *show, proto_item *item, const char *text);
 
+/* Adds a mistake to show->summary, which must not be NULL. Of several possible ones, only the first has room. */
+void kafka_summarize_mistake(const struct kafka_show *show, const char *mistake);
+
 #endif

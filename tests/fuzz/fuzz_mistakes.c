@@ -14,15 +14,15 @@
 #include "wire/mistakes/nested.h"
 #include "wire/mistakes/problem.h"
 
-/* The largest schema needs fewer trials than this. */
-#define MAX_WALKS 2000
+/* The trials of the largest schema pass each byte less often than this. */
+#define MAX_PASSES 2000
 
 static void check_readings(const struct kafka_cursor *bytes, struct kafka_message_type type)
 {
-    uint64_t walks = kafka_walk_count;
+    uint64_t examined = kafka_bytes_examined;
     const struct kafka_readings readings = kafka_find_readings(bytes, type, NULL);
 
-    REQUIRE(kafka_walk_count - walks <= MAX_WALKS);
+    REQUIRE(kafka_bytes_examined - examined <= MAX_PASSES * (uint64_t)bytes->captured);
     REQUIRE((readings.count == 0) == kafka_clause_is_empty(&readings.mistake));
     if (readings.count > 0) {
         struct kafka_cursor body = *bytes;

@@ -82,7 +82,7 @@ void kafka_pdu_show_unknown(struct kafka_pdu_view *view)
 void kafka_pdu_show_after_invalid_header(struct kafka_pdu_view *view)
 {
     if (view->readings != NULL && view->readings->count > 0 && view->show.summary != NULL) {
-        kafka_summary_add(view->show.summary, view->readings->mistake.text);
+        kafka_summarize_mistake(&view->show, view->readings->mistake.text);
     }
     kafka_pdu_show_unknown(view);
 }
