@@ -209,5 +209,5 @@ def test_info_omits_values_decoded_with_the_wrong_version(tshark: Tshark, scratc
     connection.request(request(58, 0, 2, body, tags=b"\0"))
     path = pcap.write(scratch / "older.pcap")
     infos = [info for *_, info in tshark.columns(path, ["-Y", "kafka"])]
-    assert infos[1] == "Metadata v3 Response, would parse as version 2"
+    assert infos[1] == "Metadata v3 Response, sent as version 2 (without ThrottleTimeMs)"
     assert infos[2] == "Envelope v0 Request, Metadata v1 Request, orders"

@@ -75,7 +75,7 @@ FLEXIBLE_METADATA = (METADATA, 9, 2)
 REQUESTS = [
     Case("ends in a string", shortened(ONE_TOPIC, 2), names.BAD_STRING_LENGTH, BODY + 4, 2),
     Case("ends in a string's length", framed(ONE_TOPIC[4:-6]), names.SHORT, BODY + 4, 1),
-    Case("ends before the body", framed(ONE_TOPIC[4:BODY]), names.SHORT, 0, BODY),
+    Case("ends before the body", framed(ONE_TOPIC[4:BODY]), names.SHORT, BODY, 0),
     Case("ends in a count", framed(ONE_TOPIC[4 : BODY + 3]), names.SHORT, BODY, 3),
     Case("ends in the client ID", framed(ONE_TOPIC[4 : BODY - 3]), names.BAD_STRING_LENGTH, 12, 2),
     Case(

@@ -102,7 +102,7 @@ MISTAKES = {
     "correlation ID little-endian": (by_broker(metadata_response(1 << 24, ["orders"])), "other byte order"),
     "response twice": (by_broker(RESPONSE + RESPONSE), "no pending request has correlation ID 1"),
     "response to acks=0": (by_broker(produce_response(1), produce_request(1, bytes(Batch()), acks=0)), "acks=0"),
-    "older version": (by_client(request(3, 9, 1, array([string("orders")]))), "as version 0, 1, 2, 3"),
+    "older version": (by_client(request(3, 9, 1, array([string("orders")]))), "as version 0, 1, 2 or 3"),
     "no inner tags": (flexible_metadata(compact_array([compact("orders")] * 2)), "tag sections of nested structures"),
     "no tags": (flexible_metadata(compact_array([compact("orders")] * 2), b"\1\0\0"), "without tag sections"),
     "int16 string lengths": (
@@ -138,7 +138,7 @@ def explanation_of(path: Path, sender: str, options: tuple[str, ...] = ()) -> st
     (finding,) = findings(path, options)
     assert finding["kind"] == "protocol-violation"
     assert finding["title"].startswith("Broker") == (sender == SERVER)
-    return finding["cause"].lower()
+    return (finding["cause"] or " ".join(finding["possible_causes"])).lower()
 
 
 @pytest.mark.parametrize("name", MISTAKES)

@@ -18,36 +18,39 @@ from tests.wire.mistakes.traffic import FAULT_KINDS, faults, findings
 CLIENT, BROKER = r"(?!Broker)\S+ violated the protocol", r"Broker \S+ violated the protocol"
 BATCH = r"\d batch(es)? of \S+ (is|are) corrupt"
 
-# capture → the start of the finding's title, and its cause; None if the plugin cannot name the mistake
-FAULTS = {
+# capture → the start of the finding's title, and its cause or possible causes; None if no mistake is named
+FAULTS: dict[str, tuple[str, str | list[str] | None]] = {
     "wrong-correlation-id": (BROKER, "The response has correlation ID 0, but the only pending request has ID 1."),
     "acks0-answered": (BROKER, "A Produce request with acks=0 must not get a response."),
     "body-without-tags": (
         CLIENT,
-        "Would parse as version 0, 1, 2, or without the final tag section, or with header version 1 instead of 2.",
+        ["Sent as version 0, 1 or 2 (without the final tag section).", "Sent with header version 1 instead of 2."],
     ),
     "request-length-little-endian": (CLIENT, "The length would be right in the other byte order."),
     "length-too-large": (BROKER, "The length is 3135, but the message is complete after 3134 bytes."),
     "response-length-without-header": (BROKER, "The length omits the header."),
-    "request-header-v1": (CLIENT, "Would parse with header version 1 instead of 2."),
-    "response-header-v0": (BROKER, "Would parse with header version 0 instead of 1."),
+    "request-header-v1": (
+        CLIENT,
+        ["Sent with header version 1 instead of 2.", "Sent without TransactionalId.", "Sent with Acks as int8."],
+    ),
+    "response-header-v0": (BROKER, "Sent with header version 0 instead of 1."),
     "tag-of-later-version": (CLIENT, "Tag 0 is not valid in version 12: ReplicaDirectoryId exists from version 17."),
     "assignment-without-user-data": (CLIENT, "Consumer Assignment v0 ends before its field UserData."),
     "batch-crc-ieee": (BATCH, "The checksum is the CRC-32 of the same bytes, not their CRC-32C."),
-    "sync-group-without-assignment": (CLIENT, "Would parse without Assignment."),
-    "compact-count-without-plus-one": (BROKER, "Would parse with a compact length of N instead of N + 1 for ApiKeys."),
+    "sync-group-without-assignment": (CLIENT, "Sent without Assignment."),
+    "compact-count-without-plus-one": (BROKER, "Sent with a compact length of N instead of N + 1 for ApiKeys."),
     "null-member-id": (CLIENT, "MemberId is null, which version 2 does not allow."),
     "responses-out-of-order": (BROKER, "The broker answered a later request first."),
-    "length-in-characters": (CLIENT, "Would parse with string lengths in characters instead of bytes."),
+    "length-in-characters": (CLIENT, "Sent with string lengths in characters instead of bytes."),
     "token-without-handshake": (CLIENT, "A SaslHandshake request must precede the SASL token."),
     "last-offset-delta-zero": (
         CLIENT,
         "The records are invalid: the last offset delta must be the record count minus 1.",
     ),
-    "bytes-with-int16-length": (BROKER, "Would parse with an int16 length of Metadata."),
-    "error-response-in-v0": (BROKER, "Would parse as version 0."),
-    "api-versions-with-header-v1": (BROKER, "Would parse with header version 1 instead of 0."),
-    "tagged-struct-without-tags": (BROKER, "Would parse without the tag section of CurrentLeader."),
+    "bytes-with-int16-length": (BROKER, "Sent with an int16 length of Metadata."),
+    "error-response-in-v0": (BROKER, "Sent as version 0."),
+    "api-versions-with-header-v1": (BROKER, "Sent with header version 1 instead of 0."),
+    "tagged-struct-without-tags": (BROKER, "Sent without the tag section of CurrentLeader."),
     "null-auth-bytes": (BROKER, "AuthBytes is null, which version 1 does not allow."),
     "linked-lz4-blocks": (CLIENT, "The records are invalid: lz4 blocks must be independent, not linked."),
     "stub-response": (BROKER, None),
@@ -81,7 +84,7 @@ def test_finding(name: str, passes: tuple[str, ...]) -> None:
     rows = findings(path_of(name), passes)
     (fault,) = [row for row in rows if row["kind"] in FAULT_KINDS]
     assert re.match(title, fault["title"])
-    assert fault["cause"] == cause
+    assert fault["possible_causes" if isinstance(cause, list) else "cause"] == cause
     assert {row["kind"] for row in rows} - {fault["kind"]} == OTHER_KINDS.get(name, set())
     assert not re.search("firewall|overloaded|frozen|requires SASL", text_of(fault))
 
@@ -94,7 +97,8 @@ def test_expert_infos(tshark: Tshark, name: str) -> None:
     if name == "responses-out-of-order":
         assert "responded to a later request" in text
     elif cause is not None:
-        assert cause.lower().removeprefix("the records are invalid: ").rstrip(".") in text
+        for each in cause if isinstance(cause, list) else [cause]:
+            assert each.lower().removeprefix("the records are invalid: ").rstrip(".") in text
 
 
 def test_violation_fails_a_ci_job(tshark: Tshark) -> None:
@@ -131,7 +135,6 @@ def test_second_pass_shows_a_response_that_is_shorter_than_its_length(tshark: Ts
 @pytest.mark.parametrize(
     ("name", "frame", "field", "values"),
     [
-        ("request-header-v1", 8, "kafka.topic_name", "orders"),
         ("response-header-v0", 7, "kafka.host", "10.0.1.1"),
         ("request-length-little-endian", 8, "kafka.topic_name", "orders"),
         ("assignment-without-user-data", 9, "kafka.partition_id", "0,1"),
