@@ -30,13 +30,11 @@ static bool is_valid_in(const struct kafka_cursor *bytes, enum kafka_nested_kind
                         struct kafka_group_protocol protocol)
 {
     struct kafka_nested nested;
+    enum kafka_nested_result result = kafka_nested_find(bytes, kind, &protocol, &nested);
 
-    if (kafka_nested_find(bytes, kind, &protocol, &nested) == KAFKA_NESTED_UNKNOWN) {
-        return true;
-    }
-    const struct kafka_cursor message = {bytes->data, nested.start, nested.end, bytes->captured};
-    bool is_known_version = nested.has_version && nested.declared_version <= nested.message->versions.last;
-    return is_known_version && kafka_check_fit(&message, nested.message, nested.version) == KAFKA_WALK_COMPLETE;
+    /* A version that is newer than the schema is more likely misread than real. */
+    return result == KAFKA_NESTED_UNKNOWN ||
+           (result == KAFKA_NESTED_FITS && nested.declared_version <= nested.message->versions.last);
 }
 
 /* If the message does not name its protocol type, the types that have a schema are assumed. */
