@@ -107,12 +107,12 @@ void kafka_pdu_check_version(struct kafka_pdu_view *view, proto_item *item, cons
 }
 
 /*
- * Returns whether to show a message under its only reading. A change to one field is too weak a guess, and a request
- * whose parse does not fail is shown as the broker reads it.
+ * Returns whether to show a message under its first reading. A change to one field is too weak a guess to be used, or
+ * to keep another reading from being used. A request whose parse does not fail is shown as the broker reads it.
  */
 static bool is_assumed(const struct kafka_pdu *pdu, const struct kafka_readings *readings)
 {
-    if (readings->count != 1 || readings->first.kind == KAFKA_READING_FIELD) {
+    if (!readings->is_first_preferred) {
         return false;
     }
     return readings->first.kind == KAFKA_READING_HEADER || pdu->valid_size != 0;
@@ -161,8 +161,11 @@ static void show_corrected_mistake(struct kafka_pdu_view *view)
         kafka_expert_add_format(show->pinfo, item, &ei_kafka_wrong_header, "%s",
                                 kafka_clause_capitalize(view->readings->mistake).text);
     }
-    kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_assumed_reading, "Decoded %s (assumed)",
-                            show->decoded.mistake + strlen(KAFKA_SENT));
+    char **possibilities = kafka_split_possibilities(show->decoded.mistake);
+    const char *first = possibilities != NULL ? possibilities[0] : show->decoded.mistake;
+    const char *text = wmem_strdup(show->pinfo->pool, first + strlen(KAFKA_SENT));
+    g_strfreev(possibilities);
+    kafka_expert_add_format(show->pinfo, show->item, &ei_kafka_assumed_reading, "Decoded %s (assumed)", text);
 }
 
 /* Returns whether to mask all values, because a secret may be in the place of any. Call after setting has_failed. */
@@ -208,7 +211,7 @@ static void show_assumed_body(struct kafka_pdu_view *view, const struct kafka_me
     show->decoded.start = view->cursor.offset;
     show_values(view);
     if (!show->has_failed && show->summary != NULL) {
-        kafka_summary_add(show->summary, show->decoded.mistake);
+        kafka_summarize_mistake(show, show->decoded.mistake);
     }
 }
 

@@ -15,6 +15,9 @@
 /* A longer list of readings would not help. */
 #define MAX_LISTED 5
 
+/* This many readings may still precede what all of them share. */
+#define MAX_BEFORE_SHARE 3
+
 /* The highest version that a bitmask can hold. */
 #define MAX_VERSION 63
 
@@ -78,6 +81,7 @@ struct candidate {
 /* What the readings of single fields share. */
 struct share {
     unsigned count;
+    unsigned widths;                 /* of those, the ones that change the width of an integer */
     const struct kafka_field *owner; /* the innermost structure that has all their fields; NULL for the body */
     int excess;                      /* as in struct trial; 0 unless they agree */
     bool is_repeated;                /* one of the fields occurs several times */
@@ -138,6 +142,11 @@ static bool contains(const struct kafka_field *outer, const struct kafka_field *
     return outer == field;
 }
 
+static bool changes_width(const struct kafka_reading *reading)
+{
+    return (reading->layout.deviation.flags & KAFKA_DEVIATION_TYPE) != 0;
+}
+
 static void add_to_share(struct share *share, const struct trial *trial, unsigned owner_count)
 {
     const struct owner *owner = trial->owner;
@@ -147,6 +156,7 @@ static void add_to_share(struct share *share, const struct trial *trial, unsigne
         share->excess = trial->excess;
     }
     share->count++;
+    share->widths += changes_width(&trial->reading);
     share->has_insertion |= trial->is_insertion || trial->excess > 0;
     share->is_repeated |= owner_count > 1;
     share->has_several_owners |= owner->field != share->owner;
@@ -568,18 +578,30 @@ static struct kafka_clause describe_share(const struct share *share)
     return clause;
 }
 
-/* Lists the candidates, except for those of the kinds in `omitted`. Returns false if they do not fit. */
-static bool list_candidates(const struct found *found, unsigned omitted, struct kafka_clause *list)
+/* The readings to list. */
+enum selection { ALL, WITHOUT_WIDTHS, WITHOUT_FIELDS };
+
+static bool is_selected(const struct kafka_reading *reading, enum selection selection)
+{
+    if (selection == WITHOUT_FIELDS) {
+        return reading->kind != KAFKA_READING_FIELD;
+    }
+    return selection == ALL || !changes_width(reading);
+}
+
+/* Lists the selected candidates, and then `last` unless it is NULL. Returns false if they do not fit. */
+static bool list_candidates(const struct found *found, enum selection selection, const char *last,
+                            struct kafka_clause *list)
 {
     *list = (struct kafka_clause){""};
     for (unsigned i = 0; i < MIN(found->count, MAX_LISTED); i++) {
         const struct candidate *candidate = &found->candidates[i];
         const struct kafka_clause clause = describe_candidate(candidate);
-        if ((omitted & 1U << candidate->reading.kind) == 0 && !kafka_clause_add_possibility(list, clause.text)) {
+        if (is_selected(&candidate->reading, selection) && !kafka_clause_add_possibility(list, clause.text)) {
             return false;
         }
     }
-    return true;
+    return last == NULL || kafka_clause_add_possibility(list, last);
 }
 
 /* Writes the clause on the readings. Returns false if there is nothing to say. */
@@ -591,28 +613,32 @@ static bool describe_readings(const struct found *found, struct kafka_clause *mi
     if (found->count == 0 || found->kinds == 1U << KAFKA_READING_DECLARED) {
         return false;
     }
-    bool is_listed = found->count <= MAX_LISTED && list_candidates(found, 0, mistake);
-    if (is_listed && share->has_insertion) {
-        is_listed = kafka_clause_add_possibility(mistake, KAFKA_SENT "with an unknown extra field");
+    const char *insertion = share->has_insertion ? KAFKA_SENT "with an unknown extra field" : NULL;
+    if (found->count <= MAX_LISTED && list_candidates(found, ALL, insertion, mistake)) {
+        return true;
     }
-    if (is_listed) {
+    if (share->count == 0) {
+        return false;
+    }
+    const struct kafka_clause shared = describe_share(share);
+    /* Many widths fit where integers are adjacent, and must not hide the more common mistakes. */
+    unsigned common = found->count - share->widths;
+    if (common > 0 && common <= MAX_BEFORE_SHARE && list_candidates(found, WITHOUT_WIDTHS, shared.text, mistake)) {
         return true;
     }
     unsigned others = found->count - share->count;
     bool is_vague = others == 0 && share->excess == 0 && share->owner == NULL;
-    if (share->count == 0 || others >= MAX_LISTED || is_vague) {
-        return false;
-    }
-    const struct kafka_clause shared = describe_share(share);
-    return list_candidates(found, 1U << KAFKA_READING_FIELD, mistake) &&
-           kafka_clause_add_possibility(mistake, shared.text);
+    return others < MAX_LISTED && !is_vague && list_candidates(found, WITHOUT_FIELDS, shared.text, mistake);
 }
 
 static struct kafka_readings end_search(const struct search *search)
 {
     const struct found *found = &search->found;
-    struct kafka_readings readings = {
-        .count = found->count, .kinds = found->kinds, .first = found->candidates[0].reading};
+    unsigned narrow = found->share.count + ((found->kinds & 1U << KAFKA_READING_DECLARED) != 0);
+    struct kafka_readings readings = {.count = found->count,
+                                      .kinds = found->kinds,
+                                      .is_first_preferred = found->count == narrow + 1,
+                                      .first = found->candidates[0].reading};
     /* If a trial was refused, a reading that fits may have been missed. */
     bool is_exhaustive = search->budget == NULL || !search->budget->has_refused;
 

@@ -41,6 +41,7 @@ struct kafka_readings {
     struct kafka_clause mistake;
     unsigned count;             /* those with the same layout count once; 0 if `mistake` is empty */
     unsigned kinds;             /* bit n is set if a reading has kind n */
+    bool is_first_preferred;    /* it is the only one that changes more than a single field */
     struct kafka_reading first; /* valid unless `count` is 0 */
 };
 

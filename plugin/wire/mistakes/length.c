@@ -75,7 +75,8 @@ struct kafka_clause kafka_name_length_mistake(const struct kafka_cursor *bytes, 
         {length + KAFKA_LENGTH_SIZE, "the length counts its own 4 bytes"},
         {length - (uint32_t)header_size, "the length omits the header"},
         {length - fixed_size, fixed_size != header_size ? without_fixed_part : NULL},
-        {length + (uint32_t)header_size, "the length counts the header twice"},
+        {length + (uint32_t)header_size,
+         header_size != KAFKA_LENGTH_SIZE ? "the length counts the header twice" : NULL},
     };
     struct kafka_clause clause = {""};
     int32_t declared;

@@ -53,13 +53,15 @@ def test_several_readings_are_possibilities(name: str, passes: tuple[str, ...]) 
 
 
 @pytest.mark.parametrize("name", AMBIGUOUS)
-def test_tree_and_info_assume_no_possibility(tshark: Tshark, name: str) -> None:
+def test_tree_and_info_have_the_possibilities(tshark: Tshark, name: str) -> None:
     frame, readings = AMBIGUOUS[name]
     path = case(f"peers/{name}")
     assert set(problem_labels(tshark, path, frame)) == {"Possibly sent " + ", or sent ".join(readings)}
     ((*_, info),) = tshark.columns(path, ["-Y", f"frame.number == {frame}"])
     assert f", possibly sent {readings[0]} (1 of {len(readings)} possibilities)" in info
-    assert "kafka.assumed" not in {expert.name for expert in Dissection(tshark, path).experts}
+    # A change to a single field is never used to decode the message.
+    assumed = {expert.message for expert in Dissection(tshark, path).experts if expert.name == "kafka.assumed"}
+    assert assumed == ({f"Decoded {readings[0]} (assumed)"} if "header" in readings[0] else set())
 
 
 @pytest.mark.parametrize(
@@ -99,9 +101,17 @@ def produce_v5(partitions: list[bytes]) -> Talk:
 
 
 def test_too_many_readings_are_replaced_by_what_they_share(scratch: Path) -> None:
+    """Fetch v7 starts with six int32 fields and an int8. Here, all are zero."""
+    topics = array([string("orders") + array([int32(1) + int64(7) + int64(3) + int32(1 << 20)])])
+    finding = fault_in([(CLIENT, request(1, 7, 1, bytes(21) + topics + array([])))], scratch)
+    assert finding["cause"] == "Sent with 4 bytes too few in the body."
+
+
+def test_many_widths_do_not_hide_an_omitted_field(scratch: Path) -> None:
     """An empty partition has 38 zeros."""
-    finding = fault_in(fetch_v5([bytes(34)]), scratch)
-    assert finding["cause"] == "Sent with a mistake in one field of Partitions."
+    *listed, shared = fault_in(fetch_v5([bytes(34)]), scratch)["possible_causes"]
+    assert "Sent without Records." in listed
+    assert shared == "Sent with a mistake in one field of Partitions."
 
 
 def test_shared_size(scratch: Path) -> None:
@@ -109,7 +119,8 @@ def test_shared_size(scratch: Path) -> None:
     producers = b"\3" + (bytes(32) + b"\0") * 2
     topics = b"\2\2t\2" + int32(0) + int16(0) + b"\0" + producers + b"\0\0"
     talk = [(CLIENT, request(61, 0, 1, b"\1\0", tags=b"\0")), (SERVER, response(1, int32(0) + topics + b"\0", b"\0"))]
-    assert fault_in(talk, scratch)["cause"] == "Sent with 4 bytes too few in each element of ActiveProducers."
+    shared = fault_in(talk, scratch)["possible_causes"][-1]
+    assert shared == "Sent with 4 bytes too few in each element of ActiveProducers."
 
 
 def test_wide_integer_may_be_another_field(scratch: Path) -> None:
@@ -121,13 +132,6 @@ def test_wide_integer_may_be_another_field(scratch: Path) -> None:
 def test_null_competes_with_the_readings(scratch: Path) -> None:
     talk = [(CLIENT, request(18, 3, 1, b"\0\0021\0", tags=b"\0"))]
     assert "Sent with a null ClientSoftwareName." in fault_in(talk, scratch)["possible_causes"]
-
-
-def test_two_mistakes_in_the_length_fit(scratch: Path) -> None:
-    """The header of this response has 4 bytes, as the length does."""
-    talk = [(CLIENT, HEARTBEAT), (SERVER, int32(10) + int32(1) + int16(0))]
-    expected = ["The length counts its own 4 bytes.", "The length counts the header twice."]
-    assert fault_in(talk, scratch)["possible_causes"] == expected
 
 
 def test_misread_text_is_not_the_name_of_the_client(tshark: Tshark) -> None:

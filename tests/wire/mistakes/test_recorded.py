@@ -135,6 +135,7 @@ def test_second_pass_shows_a_response_that_is_shorter_than_its_length(tshark: Ts
 @pytest.mark.parametrize(
     ("name", "frame", "field", "values"),
     [
+        ("request-header-v1", 8, "kafka.topic_name", "orders"),
         ("response-header-v0", 7, "kafka.host", "10.0.1.1"),
         ("request-length-little-endian", 8, "kafka.topic_name", "orders"),
         ("assignment-without-user-data", 9, "kafka.partition_id", "0,1"),
