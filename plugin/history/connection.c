@@ -227,23 +227,6 @@ bool kafka_has_known_version(const struct kafka_exchange *exchange)
     return api != NULL && kafka_versions_has(api->request->versions, exchange->api_version);
 }
 
-/* Returns whether a request that a later response has passed over has lost its own, rather than getting it late. */
-static bool may_have_lost_response(const struct kafka_connection *connection)
-{
-    return !connection->is_intact || kafka_may_lack_messages(connection, false);
-}
-
-/* Puts a request in flight. It replaces one with the same ID whose response is lost. */
-static void add_in_flight(struct kafka_connection *connection, struct kafka_exchange *exchange)
-{
-    struct kafka_exchange *older = kafka_connection_peek(connection, exchange->correlation_id);
-
-    if (older != NULL && older->number <= connection->last_answered && may_have_lost_response(connection)) {
-        kafka_in_flight_remove(&connection->in_flight, older);
-    }
-    kafka_in_flight_add(&connection->in_flight, connection->scope, exchange);
-}
-
 struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *connection,
                                                     const struct kafka_frame_time *now,
                                                     const struct kafka_cursor *cursor)
@@ -265,7 +248,6 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     exchange->is_first_of_version = track_version(connection, &header, now->frame);
     exchange->earlier = connection->last_request;
     connection->last_request = exchange;
-    connection->repeats_ids |= exchange->earlier != NULL && exchange->earlier->correlation_id == header.correlation_id;
     if (!exchange->expects_response) {
         /* A later request may cross the broker's close. */
         if (connection->tcp == NULL || kafka_tcp_find_close(connection->tcp).frame == 0 ||
@@ -286,7 +268,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     }
     exchange->number = ++connection->request_count;
     exchange->in_flight_after_request = connection->request_count - connection->last_answered;
-    add_in_flight(connection, exchange);
+    kafka_pending_add(connection, exchange);
     return exchange;
 }
 
@@ -387,13 +369,14 @@ bool kafka_connection_awaits_response(const struct kafka_connection *connection)
 void kafka_connection_begin_response(struct kafka_connection *connection, const struct kafka_frame_time *now,
                                      uint32_t sequence, const struct kafka_cursor *cursor)
 {
-    struct kafka_exchange *exchange = kafka_pending_select(connection, sequence, cursor);
+    struct kafka_exchange *exchange = kafka_pending_match(connection, sequence, cursor);
 
     if (exchange != NULL && exchange->response_frame == 0) {
         struct kafka_partial_response *partial = wmem_new(connection->scope, struct kafka_partial_response);
         *partial = (struct kafka_partial_response){sequence, (uint32_t)(cursor->limit - cursor->offset), now->time};
         exchange->response_frame = now->frame;
         exchange->partial_response = partial;
+        connection->receiving = exchange;
     }
 }
 
@@ -406,19 +389,6 @@ static bool may_follow_lost_requests(const struct kafka_connection *connection, 
 static int64_t broker_segment_end(const struct kafka_connection *connection)
 {
     return connection->tcp != NULL ? kafka_tcp_peer(connection->tcp->client)->segment_end : 0;
-}
-
-/* Removes the requests that the response to `answered` passes over from the queues in which they block another. */
-static void remove_passed_over(struct kafka_connection *connection, const struct kafka_exchange *answered)
-{
-    for (struct kafka_exchange *each = answered->earlier; each != NULL; each = each->earlier) {
-        if (each->expects_response && each->number <= connection->last_answered) {
-            return;
-        }
-        if (each->next != NULL) {
-            kafka_in_flight_remove(&connection->in_flight, each);
-        }
-    }
 }
 
 void kafka_connection_add_response(struct kafka_connection *connection, uint32_t frame, struct kafka_exchange *exchange)
@@ -437,9 +407,6 @@ void kafka_connection_add_response(struct kafka_connection *connection, uint32_t
     }
     /* Brokers respond in order, so the responses to earlier unanswered requests were lost. */
     if (exchange->number > connection->last_answered) {
-        if (may_have_lost_response(connection)) {
-            remove_passed_over(connection, exchange);
-        }
         connection->last_answered = exchange->number;
         /* The bytes that seemed to be lost responses may have been this one, so count again from here. */
         connection->last_responded = 0;
@@ -451,7 +418,7 @@ void kafka_connection_add_response(struct kafka_connection *connection, uint32_t
 struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *connection, uint32_t frame,
                                                        uint32_t sequence, const struct kafka_cursor *cursor)
 {
-    struct kafka_exchange *head = kafka_pending_select(connection, sequence, cursor);
+    struct kafka_exchange *head = kafka_pending_match(connection, sequence, cursor);
 
     connection->response_floor = MAX(connection->response_floor, broker_segment_end(connection));
     if (head != NULL) {

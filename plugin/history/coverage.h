@@ -30,7 +30,7 @@ enum kafka_omitted_kind {
     /* Bytes. */
     KAFKA_OMITTED_STALLED, /* held back behind a gap by out-of-order reassembly */
     KAFKA_OMITTED_SKIPPED, /* captured, but not recognized as messages */
-    KAFKA_OMITTED_INVALID, /* the same on a connection with a violation, of which nothing is missing */
+    KAFKA_OMITTED_INVALID, /* skipped on a connection that has a violation and lacks no bytes */
     /* Connections. */
     KAFKA_OMITTED_ONE_WAY,
     KAFKA_OMITTED_OTHER_DISSECTOR,

@@ -89,6 +89,23 @@ void kafka_in_flight_remove(struct kafka_in_flight *in_flight, struct kafka_exch
     exchange->previous = NULL;
 }
 
+void kafka_in_flight_move_before(struct kafka_in_flight *in_flight, struct kafka_exchange *exchange,
+                                 struct kafka_exchange *other)
+{
+    if (other->previous == NULL || other->next != exchange) {
+        return;
+    }
+    kafka_in_flight_remove(in_flight, exchange);
+    exchange->next = other;
+    exchange->previous = other->previous;
+    if (other == kafka_in_flight_peek(in_flight, other->correlation_id)) {
+        replace_head(in_flight, other->correlation_id, exchange);
+    } else {
+        other->previous->next = exchange;
+    }
+    other->previous = exchange;
+}
+
 bool kafka_in_flight_is_empty(const struct kafka_in_flight *in_flight)
 {
     return in_flight->count == 0 && (in_flight->overflow == NULL || wmem_map_size(in_flight->overflow) == 0);

@@ -104,6 +104,10 @@ struct kafka_exchange *kafka_in_flight_peek(const struct kafka_in_flight *in_fli
 /* Removes a request from any position in its queue. Does nothing if it is not in flight. */
 void kafka_in_flight_remove(struct kafka_in_flight *in_flight, struct kafka_exchange *exchange);
 
+/* Swaps a request with `other` if that directly precedes it in its queue. */
+void kafka_in_flight_move_before(struct kafka_in_flight *in_flight, struct kafka_exchange *exchange,
+                                 struct kafka_exchange *other);
+
 /* Returns whether no request is awaiting a response. */
 bool kafka_in_flight_is_empty(const struct kafka_in_flight *in_flight);
 

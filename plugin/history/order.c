@@ -39,6 +39,7 @@ void kafka_order_insert_request(struct kafka_connection *connection, struct kafk
             connection->last_answered += later->number == connection->last_answered;
             exchange->number = later->number++;
             later->follows_unseen = false;
+            kafka_in_flight_move_before(&connection->in_flight, exchange, later);
         }
     }
 }

@@ -6,20 +6,19 @@
 #include "history/connection.h"
 
 struct kafka_unfinished {
-    bool is_request;
-    uint32_t announced;         /* value of the length prefix */
-    int64_t received;           /* bytes after the length prefix; -1 if unknown, as over TLS */
-    struct kafka_frame_time at; /* of the last bytes */
-    int64_t silence;            /* nanoseconds from then until the connection or the capture ended */
-    bool has_stopped;           /* nothing held the sender back, and it had the time to send more */
-    bool is_unsent;             /* it has stopped, and a later packet from it shows that the network has lost nothing */
+    const struct kafka_exchange *exchange; /* NULL if the bytes do not identify the message */
+    uint32_t announced;                    /* value of the length prefix; valid only with an exchange */
+    int64_t received;                      /* bytes after the length prefix; -1 if unknown, as over TLS */
+    struct kafka_frame_time at;            /* of the last bytes */
+    int64_t silence;                       /* nanoseconds for which the sender could have continued */
+    bool is_unsent; /* a later packet from the sender shows that the network has not lost the rest */
 };
 
 /*
- * Describes the request or response of `exchange` if it is incomplete, but no bytes of its sender are missing from the
- * capture. Returns false otherwise. Any pass.
+ * Describes the message at the end of one direction if its sender has stopped in it, although TCP did not hold it back
+ * and the capture has lost nothing. Returns false otherwise. Any pass.
  */
-bool kafka_find_unfinished(const struct kafka_connection *connection, const struct kafka_exchange *exchange,
+bool kafka_find_unfinished(const struct kafka_connection *connection, bool to_broker,
                            struct kafka_unfinished *unfinished);
 
 /* Returns a clause such as "22 bytes were announced and 18 sent", allocated in `scope`. */

@@ -34,13 +34,18 @@ static bool starts_with_valid_request(const struct kafka_call *call)
     return kafka_fit_known_request(&bytes) != KAFKA_FIT_NONE;
 }
 
-/* Its startup message reads as Metadata v0, with the name of a parameter in place of the correlation ID. */
-static bool may_be_postgresql(const struct kafka_cursor *request)
+/* Returns whether another protocol may have the API key and version of a request by chance. */
+static bool may_be_other_protocol(const struct kafka_cursor *request)
 {
     const uint8_t *header = request->data + request->offset;
 
-    return kafka_need(request, KAFKA_REQUEST_FIXED_SIZE) == KAFKA_OK && memcmp(header, "\0\3\0\0", 4) == 0 &&
-           g_ascii_isalpha((char)header[4]);
+    if (kafka_need(request, KAFKA_REQUEST_FIXED_SIZE) != KAFKA_OK) {
+        return true;
+    }
+    /* Any small int32 reads as Produce. The startup message of PostgreSQL reads as Metadata v0, followed by text. */
+    bool is_small_number = header[0] == 0 && header[1] == 0;
+    bool is_postgresql = memcmp(header, "\0\3\0\0", 4) == 0 && g_ascii_isalpha((char)header[4]);
+    return is_small_number || is_postgresql;
 }
 
 /*
@@ -60,7 +65,7 @@ static bool starts_with_faulty_request(const struct kafka_call *call)
         return false;
     }
     const struct kafka_cursor bytes = kafka_pdu_at(call, 0, kafka_length_at(call, 0));
-    if (bytes.limit == call->length && kafka_has_known_type(&bytes) && !may_be_postgresql(&bytes)) {
+    if (bytes.limit == call->length && kafka_has_known_type(&bytes) && !may_be_other_protocol(&bytes)) {
         return true;
     }
     return (kafka_find_request_readings(&bytes, &call->connection->trials).kinds & 1U << KAFKA_READING_HEADER) != 0;

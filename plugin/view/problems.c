@@ -128,7 +128,7 @@ static void show_defect(struct kafka_show *show, proto_tree *tree, proto_item *i
     }
     bool is_failure = problem->kind == KAFKA_PROBLEM_NULL || kafka_problem_fails_parse(problem, show->is_request);
     if (*mistake == '\0' && show->has_failed && is_failure) {
-        remark = "parsing failed here, but the mistake may be earlier";
+        remark = "parsing failed here, but the cause may be earlier";
     }
     kafka_expert_add_format(show->pinfo, item, expert_of(problem), "%s%s%s", description, *remark != '\0' ? "; " : "",
                             remark);

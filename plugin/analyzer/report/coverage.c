@@ -27,8 +27,8 @@ static const struct {
     [KAFKA_GAP_ONE_WAY_CONNECTIONS] = {"connection", "connections", true},
     [KAFKA_GAP_UNREAD_CONNECTIONS] = {"Kafka connection", "connections", true},
     [KAFKA_GAP_TLS_CONNECTIONS] = {"TLS connection", "connections", true},
-    [KAFKA_GAP_NONE_MESSAGES] = {"message", "messages", false},
-    [KAFKA_GAP_NONE_BYTES] = {"byte", "bytes", false},
+    [KAFKA_UNFINISHED_MESSAGES] = {"message", "messages", false},
+    [KAFKA_INVALID_BYTES] = {"byte", "bytes", false},
 };
 
 /* Each problem continues the sentence "3 messages were" or "1 connection to port 9092 was". */
@@ -70,7 +70,7 @@ static const struct {
                                      "not read because one leg of a translated connection ends early",
                                      "keep the longer leg with " COPY_COMMAND,
                                      .is_minimum = true}},
-    [KAFKA_OMITTED_INCOMPLETE] = {KAFKA_GAP_NONE_MESSAGES,
+    [KAFKA_OMITTED_INCOMPLETE] = {KAFKA_UNFINISHED_MESSAGES,
                                   {.kind = "incomplete-messages",
                                    "incomplete when the connection ended",
                                    "see {option}",
@@ -110,7 +110,7 @@ static const struct {
                                 "skipped because no message was recognized there",
                                 "check {option}, and that kafka.tcp.ports lists the brokers' ports",
                                 .option = "-z expert"}},
-    [KAFKA_OMITTED_INVALID] = {KAFKA_GAP_NONE_BYTES,
+    [KAFKA_OMITTED_INVALID] = {KAFKA_INVALID_BYTES,
                                {.kind = "invalid-bytes",
                                 "skipped because of a protocol violation",
                                 "see {option}",
@@ -478,8 +478,12 @@ static void warn_about_absence(struct kafka_warnings *warnings, const struct kaf
                    "no Kafka messages were read because the built-in dissector is selected", "use {option}",
                    .option = "-o kafka.use_builtin:FALSE");
     } else if (is_empty(coverage) && (!has_tls || coverage->is_redacted)) {
+        const struct kafka_omitted *omitted = coverage->omitted;
+        bool has_faulty_peer = omitted[KAFKA_OMITTED_INCOMPLETE].count > 0 || omitted[KAFKA_OMITTED_INVALID].count > 0;
         KAFKA_WARN(warnings, "no-messages", "no Kafka messages were found",
-                   has_tls ? NULL : "check the capture filter, and that kafka.tcp.ports lists the brokers' ports");
+                   has_tls || has_faulty_peer
+                       ? NULL
+                       : "check the capture filter, and that kafka.tcp.ports lists the brokers' ports");
     }
 }
 
@@ -497,9 +501,6 @@ void kafka_warn_about_input(struct kafka_warnings *warnings, enum kafka_extent e
     for (enum kafka_omitted_kind kind = 0; kind < KAFKA_OMISSION_KINDS; kind++) {
         warn_about_omission(warnings, scope, &coverage, kind);
     }
-    KAFKA_WARN(warnings, "conflicting-segments",
-               "{count} connection{|s} had different copies of a TCP segment, so invalid data there is not reported",
-               "check the network for damaged packets", .count = coverage.conflicts, .unit = "connections");
     KAFKA_WARN(warnings, "trial-limit",
                "{count} frame{|s} {was|were} not fully analyzed because the limit on trial parsing was reached",
                "inspect with {option}", .option = "-Y kafka.trial_limit", .count = coverage.untried_frames,

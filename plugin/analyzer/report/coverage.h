@@ -30,9 +30,9 @@ enum kafka_gap_class {
     KAFKA_GAP_ONE_WAY_CONNECTIONS,
     KAFKA_GAP_UNREAD_CONNECTIONS,
     KAFKA_GAP_TLS_CONNECTIONS,
-    /* These are no gaps, because the capture has all that was sent. */
-    KAFKA_GAP_NONE_MESSAGES,
-    KAFKA_GAP_NONE_BYTES,
+    /* These are not gaps, because the capture has all that was sent. */
+    KAFKA_UNFINISHED_MESSAGES,
+    KAFKA_INVALID_BYTES,
 };
 
 /* Returns the sum of the omissions of one class. */

@@ -22,8 +22,9 @@
 /* What the checks have found in one message. */
 struct diagnosis {
     enum kafka_violation_kind kind;
-    const struct kafka_exchange *exchange; /* that it concerns, or NULL */
-    uint32_t overtaken_frame;              /* from kafka_connection_check_order() */
+    const struct kafka_exchange *exchange;      /* that it concerns, or NULL */
+    const struct kafka_exchange *other_request; /* from find_other_request() */
+    uint32_t overtaken_frame;                   /* from kafka_connection_check_order() */
     struct kafka_clause defect;
     struct kafka_clause mistake;
     struct kafka_readings readings; /* of an invalid message */
@@ -82,6 +83,43 @@ static bool speaks_kafka(const struct kafka_connection *connection, bool to_brok
     return connection->has_valid_request && (to_broker || connection->has_valid_response);
 }
 
+/* Returns the request before that of `exchange` that expects a response, or NULL. */
+static const struct kafka_exchange *find_previous(const struct kafka_exchange *exchange)
+{
+    const struct kafka_exchange *previous = exchange->earlier;
+
+    while (previous != NULL && !previous->expects_response) {
+        previous = previous->earlier;
+    }
+    return previous;
+}
+
+/*
+ * Returns another pending request for which an invalid response is valid, or NULL. The broker may then have used a
+ * wrong correlation ID or skipped a response, and no reading of the body applies.
+ */
+static const struct kafka_exchange *find_other_request(const struct kafka_decoded *response,
+                                                       const struct kafka_cursor *bytes)
+{
+    const struct kafka_exchange *exchange = response->exchange;
+    const struct kafka_exchange *others[] = {find_previous(exchange),
+                                             kafka_connection_peek(response->connection, exchange->correlation_id)};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(others); i++) {
+        const struct kafka_exchange *other = others[i];
+        if (!kafka_has_known_version(other) || other->api_key == exchange->api_key) {
+            continue;
+        }
+        /* After an earlier violation, the response that it has may be its predecessor's. */
+        bool may_be_pending = other->response_frame == 0 || kafka_has_violations(response->connection);
+        if (may_be_pending && kafka_fit_response_strict(bytes, kafka_api_find(other->api_key), other->api_version) ==
+                                  KAFKA_FIT_COMPLETE) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
 static struct kafka_readings find_readings(const struct kafka_decoded *message, const struct kafka_cursor *bytes)
 {
     const struct kafka_exchange *exchange = message->exchange;
@@ -130,7 +168,8 @@ static bool check_unpaired(const struct kafka_decoded *message, const struct kaf
         return speaks_kafka(connection, pdu->to_broker);
     }
     /* Raw SASL authentication may end with an empty token, which can cross the client's next request. */
-    bool may_be_token = kafka_declared_remaining(bytes) == 0 && connection->authentications != NULL;
+    bool wraps_tokens = kafka_connection_versions(connection, KAFKA_API_SASL_AUTHENTICATE, UINT32_MAX) != 0;
+    bool may_be_token = kafka_declared_remaining(bytes) == 0 && connection->authentications != NULL && !wraps_tokens;
     diagnosis->kind = KAFKA_VIOLATION_NO_MESSAGE;
     kafka_clause_append(&diagnosis->defect, "The length is %u, which is too short for a header",
                         (unsigned)kafka_declared_remaining(bytes));
@@ -173,6 +212,17 @@ bool kafka_has_invalid_header(const struct kafka_decoded *message, const struct 
     return has_bad_version || header.client_id_status != KAFKA_OK;
 }
 
+static bool check_other_request(struct diagnosis *diagnosis)
+{
+    if (diagnosis->other_request == NULL) {
+        return false;
+    }
+    diagnosis->kind = KAFKA_VIOLATION_MALFORMED;
+    kafka_clause_append(&diagnosis->defect, "The bytes would be a valid %s response",
+                        kafka_api_find(diagnosis->other_request->api_key)->name);
+    return true;
+}
+
 static bool check_header(const struct kafka_decoded *message, const struct kafka_cursor *bytes,
                          struct diagnosis *diagnosis)
 {
@@ -184,7 +234,9 @@ static bool check_header(const struct kafka_decoded *message, const struct kafka
     diagnosis->kind = KAFKA_VIOLATION_MALFORMED;
     kafka_clause_append(&diagnosis->defect, "The header is malformed");
     diagnosis->mistake = diagnosis->readings.mistake;
-    return message->connection->has_valid_request || kafka_request_has_client_id(bytes) ||
+    /* Any small int32 after a length reads as Produce, so that key does not show that the client speaks Kafka. */
+    bool has_distinct_type = kafka_has_known_version(message->exchange) && message->info.api_key != KAFKA_API_PRODUCE;
+    return message->connection->has_valid_request || kafka_request_has_client_id(bytes) || has_distinct_type ||
            !kafka_clause_is_empty(&diagnosis->mistake);
 }
 
@@ -278,17 +330,6 @@ static bool check_order(struct diagnosis *diagnosis)
     return true;
 }
 
-/* Returns the request before that of `exchange` that expects a response, or NULL. */
-static const struct kafka_exchange *find_previous(const struct kafka_exchange *exchange)
-{
-    const struct kafka_exchange *previous = exchange->earlier;
-
-    while (previous != NULL && !previous->expects_response) {
-        previous = previous->earlier;
-    }
-    return previous;
-}
-
 static bool check_skipped(const struct kafka_decoded *message, struct diagnosis *diagnosis)
 {
     const struct kafka_exchange *exchange = message->exchange;
@@ -379,10 +420,11 @@ static bool find_violation(const struct kafka_decoded *message, const struct kaf
     if (message->exchange == NULL) {
         return check_unpaired(message, bytes, diagnosis);
     }
-    return check_pairing(message, bytes, diagnosis) || check_header(message, bytes, diagnosis) ||
-           check_body(message, bytes, diagnosis) || check_length(message, bytes, diagnosis) ||
-           check_response_version(message, diagnosis) || check_order(diagnosis) || check_nested(message, diagnosis) ||
-           check_wrapped_token(message, diagnosis) || check_skipped(message, diagnosis);
+    return check_pairing(message, bytes, diagnosis) || check_other_request(diagnosis) ||
+           check_header(message, bytes, diagnosis) || check_body(message, bytes, diagnosis) ||
+           check_length(message, bytes, diagnosis) || check_response_version(message, diagnosis) ||
+           check_order(diagnosis) || check_nested(message, diagnosis) || check_wrapped_token(message, diagnosis) ||
+           check_skipped(message, diagnosis);
 }
 
 /* Returns the first error of a response that an invalid request may cause by itself, or 0. */
@@ -494,7 +536,9 @@ void kafka_violations_track(const struct kafka_decoded *message, struct kafka_pd
     bool is_reliable = kafka_is_reliable(connection, pdu);
     kafka_trials_begin(&connection->trials);
     if (is_reliable && pdu->is_invalid && kafka_has_known_version(message->exchange)) {
-        diagnosis.readings = find_readings(message, bytes);
+        diagnosis.other_request = pdu->to_broker ? NULL : find_other_request(message, bytes);
+        diagnosis.readings =
+            diagnosis.other_request == NULL ? find_readings(message, bytes) : (struct kafka_readings){0};
         pdu->has_readings = diagnosis.readings.count > 0;
     }
     bool is_suspect = is_reliable && find_violation(message, bytes, &diagnosis);

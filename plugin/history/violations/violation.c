@@ -360,7 +360,7 @@ const char *kafka_violation_name(const struct kafka_violation *violation)
     case KAFKA_VIOLATION_SKIPPED:
         return "a skipped response";
     case KAFKA_VIOLATION_TOKEN:
-        return "a SASL token that was not allowed";
+        return "a misplaced SASL token";
     default:
         break;
     }

@@ -107,6 +107,17 @@ static void add_digest(struct kafka_tcp_flow *flow, const struct kafka_tcp_segme
         .start = span.start, .length = length, .frame = segment->at.frame, .crc = linear_crc(bytes, length, 0)};
 }
 
+/* Adds digests for the parts of a segment at `span` that are not `known`, because reassembly uses only those. */
+static void add_new_digests(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment,
+                            struct kafka_tcp_span span, const struct kafka_ranges *known)
+{
+    for (uint32_t i = 0; i < known->count; i++) {
+        add_digest(flow, segment, (struct kafka_tcp_span){span.start, known->spans[i].start});
+        span.start = known->spans[i].end;
+    }
+    add_digest(flow, segment, span);
+}
+
 /* Compares a segment at `span` with the digests that it overlaps, and adds their spans to `known`. */
 static void compare(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment *segment, struct kafka_tcp_span span,
                     struct kafka_ranges *known)
@@ -117,8 +128,8 @@ static void compare(struct kafka_tcp_flow *flow, const struct kafka_tcp_segment 
         struct digest *digest = &flow->digests->all[i];
         const struct kafka_tcp_span piece = {MAX(span.start, digest->start),
                                              MIN(span.end, digest->start + digest->length)};
-        /* A keep-alive repeats the position of the last byte, with any value. */
-        bool may_be_keep_alive = segment->length == 1 && digest->length == 1;
+        /* A keep-alive repeats the position of the last byte, with any value. It cannot begin a copy. */
+        bool may_be_keep_alive = segment->length == 1 && span.end == flow->sent.end && digest->copy == NULL;
         if (piece.start >= piece.end || may_be_keep_alive) {
             continue;
         }
@@ -141,18 +152,14 @@ void kafka_conflicts_track(struct kafka_tcp_flow *flow, const struct kafka_tcp_s
     if (!has_data || is_probe || flow->tcp->has_tls_handshake) {
         return;
     }
-    struct kafka_tcp_span span = {flow->segment_end - segment->length, flow->segment_end};
+    const struct kafka_tcp_span span = {flow->segment_end - segment->length, flow->segment_end};
     struct kafka_ranges known = {0};
     bool has_new_bytes = flow->last_payload.frame == segment->at.frame;
     if (!has_new_bytes || flow->defects.late_frame == segment->at.frame) {
         compare(flow, segment, span, &known);
     }
-    /* Digest only the new bytes, because reassembly uses only those. */
-    for (uint32_t i = 0; has_new_bytes && i <= known.count; i++) {
-        const struct kafka_tcp_span next =
-            i < known.count ? known.spans[i] : (struct kafka_tcp_span){span.end, span.end};
-        add_digest(flow, segment, (struct kafka_tcp_span){span.start, next.start});
-        span.start = next.end;
+    if (has_new_bytes) {
+        add_new_digests(flow, segment, span, &known);
     }
     wmem_free(NULL, known.spans);
 }

@@ -3,12 +3,12 @@
 
 #include "view/analysis/times.h"
 
-#include "history/violations/violation.h"
-#include "view/packet.h"
 #include <inttypes.h>
 
 #include "history/slow_reason.h"
 #include "history/times.h"
+#include "history/violations/violation.h"
+#include "view/packet.h"
 #include "view/item/expert.h"
 #include "view/generated.h"
 #include "view/item/fields.h"

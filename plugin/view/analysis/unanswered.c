@@ -162,9 +162,9 @@ static const char *describe_partial(const struct kafka_show *show, uint32_t leng
     struct kafka_unfinished unfinished;
     const char *rest;
 
-    if (!kafka_find_unfinished(connection, show->pdu->exchange, &unfinished)) {
+    if (kafka_may_lack_messages(connection, false)) {
         rest = "the rest was not captured";
-    } else if (unfinished.has_stopped) {
+    } else if (kafka_find_unfinished(connection, false, &unfinished) && unfinished.exchange == show->pdu->exchange) {
         const char *causes = ". The rest was never sent: the broker stalled, or the length is wrong";
         return wmem_strdup_printf(pool, "%s%s", kafka_describe_unfinished(pool, &unfinished),
                                   unfinished.is_unsent ? causes : "");

@@ -4,6 +4,7 @@
 #include "view/pdu/pdu.h"
 
 #include "net/copies.h"
+#include "net/track/conflicts.h"
 #include "history/inference.h"
 #include "history/violations/violation.h"
 #include "history/forwarded.h"
@@ -109,7 +110,8 @@ static void show_length(struct kafka_pdu_view *view)
     if (size < KAFKA_LENGTH_SIZE || size - KAFKA_LENGTH_SIZE == length) {
         return;
     }
-    if (!view->show.pdu->has_wrong_length) {
+    bool may_be_damaged = view->connection != NULL && kafka_has_conflict(view->connection->tcp, view->show.pdu->frame);
+    if (!view->show.pdu->has_wrong_length || may_be_damaged) {
         kafka_expert_add_format(
             view->show.pinfo, item, &ei_kafka_wrong_length,
             "Length prefix of %u bytes does not match the message or the data after it; assuming %u bytes", length,

@@ -184,7 +184,7 @@ def test_retry_after_a_late_response(t: Traffic, closes_first: bool):
     Client(t).produce(batch, 11)
 
 
-@expect("retry-duplicates", found(answer="none"), absent(answer="not captured"))
+@expect("retry-duplicates", found(answer="none").beside("protocol-violation"), absent(answer="not captured"))
 def test_retry_on_the_same_connection(t: Traffic, answer: str):
     producer, batch = Client(t), t.batch()
     producer.produce(t.batch(), 9)

@@ -35,7 +35,10 @@ def test_open_connection(scratch: Path) -> None:
     pcap.time_ns += 5 * 10**9
     Connection(pcap, server_port=22).open()
     rows = table(pcap.write(scratch / "open.pcap"), "unanswered")
-    assert [pick(row, "age", "reason") for row in rows] == [(None, "response not captured"), (5.003, None)]
+    assert [pick(row, "age", "reason") for row in rows] == [
+        (None, "a later request was answered"),
+        (5.003, "pending after a skipped response"),
+    ]
 
 
 LOST, CLOSED = "response not captured", "closed by the client"

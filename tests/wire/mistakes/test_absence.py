@@ -128,7 +128,7 @@ def test_response_that_stops_early_over_tls(tshark: Tshark, scratch: Path) -> No
     )
     options = ("-o", f"tls.keylog_file:{scratch / 'keys'}")
     (finding,) = findings(path, options)
-    assert "bytes were announced and fewer sent" in finding["observed"]
+    assert f"only a part of the {len(LARGE_RESPONSE) - 4} announced bytes was sent" in finding["observed"]
     assert not BLAMES_CAPTURE.search(all_text(tshark, path, options))
 
 
@@ -230,3 +230,56 @@ def test_pipelined_invalid_requests_across_segments(tshark: Tshark, scratch: Pat
     requests = b"".join(framed(int16(3) + int16(9) + int32(number) + b"\xee" * 30) for number in range(200))
     dissection = dissect(tshark, retried([*OPENING, (CLIENT, requests)], SERVER, 500, attempts=1), scratch)
     assert dissection.correlation_ids[2:] == list(range(200))
+
+
+@pytest.mark.parametrize("size", [2, 4, 6, 13])
+@pytest.mark.parametrize("sender", [CLIENT, SERVER])
+def test_message_that_stops_in_its_header(tshark: Tshark, scratch: Path, sender: str, size: int) -> None:
+    asked = metadata_request(1, ["orders"])
+    talk = [(CLIENT, asked[:size])] if sender == CLIENT else [(CLIENT, asked), (SERVER, LARGE_RESPONSE[:size])]
+    path = timed_out(OPENING + talk).write(scratch / "header.pcap")
+    (finding,) = findings(path)
+    assert finding["title"].startswith("1 request" if sender == CLIENT else "1 response")
+    assert not BLAMES_CAPTURE.search(all_text(tshark, path))
+
+
+def test_zero_window_is_not_a_stalled_sender(scratch: Path) -> None:
+    connection = Connection(Capture()).open()
+    connection.request(metadata_request(1, ["orders"]))
+    connection.response(LARGE_RESPONSE[:2004])
+    connection.advertise_window(CLIENT, 0)
+    connection.capture.time_ns += 30 * SECOND
+    connection.advertise_window(CLIENT, 65535)
+    connection.close()
+    assert [row["kind"] for row in findings(connection.capture.write(scratch / "window.pcap"))] == ["zero-window"]
+
+
+def test_empty_response_to_sasl_authenticate(scratch: Path) -> None:
+    talk = [(CLIENT, request(17, 1, 1, string("PLAIN"))), (SERVER, response(1, int16(0) + array([string("PLAIN")])))]
+    talk += [(CLIENT, request(36, 0, 2, framed(b"\0alice\0hunter2"))), (SERVER, framed(b""))]
+    (finding,) = findings(timed_out(talk).write(scratch / "empty.pcap"))
+    assert "too short for a header" in finding["observed"]
+
+
+def test_response_that_has_begun_rules_out_sasl(scratch: Path) -> None:
+    talk = [*OPENING, (CLIENT, metadata_request(1, ["orders"])), (SERVER, LARGE_RESPONSE[:20])]
+    (finding,) = findings(retried(talk, SERVER).write(scratch / "half.pcap"))
+    assert finding["kind"] == "connection-dropped"
+    assert "Every connection ended at a request for Metadata" in finding["observed"]
+
+
+def test_first_request_without_correlation_id(scratch: Path) -> None:
+    talk = [(CLIENT, framed(int16(18) + int16(0) + string("client")))]
+    assert len(faults(retried(talk, SERVER).write(scratch / "first.pcap"))) == 1
+
+
+def test_other_protocol_with_a_small_type_is_not_claimed(tshark: Tshark, scratch: Path) -> None:
+    path = retried([(CLIENT, framed(int32(1) + b'{"name": "value"}'))], SERVER).write(scratch / "other.pcap")
+    assert tshark.read(path, ["-Y", "kafka.api_key"]).text == ""
+
+
+def test_response_to_another_request_gets_no_reading(scratch: Path) -> None:
+    talk = [*OPENING, (CLIENT, heartbeat_request(1) + metadata_request(2, [])), (SERVER, heartbeat_response(2))]
+    (finding,) = faults(retried(talk, CLIENT).write(scratch / "next.pcap"))
+    assert "would be a valid Heartbeat response" in finding["observed"]
+    assert "Sent " not in text_of(finding)

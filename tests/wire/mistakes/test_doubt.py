@@ -162,3 +162,52 @@ def test_response_with_a_gap_and_a_constant_id(tshark: Tshark, scratch: Path) ->
         else:
             expected[connection.response(answer)[-1]] = frame
     assert paired_frames(tshark, connection.capture, scratch) == expected
+
+
+@pytest.mark.parametrize("ids", ["00000000", "01010101", "01230123", "00123456"])
+@pytest.mark.parametrize("in_flight", [2, 4])
+@pytest.mark.parametrize("side", [CLIENT, SERVER])
+@pytest.mark.parametrize("late", [2, 4])
+def test_swapped_segments_with_repeated_ids(
+    tshark: Tshark, scratch: Path, ids: str, in_flight: int, side: str, late: int
+) -> None:
+    """The messages `late` and `late` + 1 of one side change places in the capture."""
+    connection = Connection(Capture()).open()
+    frames: dict[str, list[int]] = {CLIENT: [], SERVER: []}
+    for first in range(0, len(ids), in_flight):
+        numbers = [(int(ids[index]), index % 3 == 0) for index in range(first, first + in_flight)]
+        for number, is_metadata in numbers:
+            frames[CLIENT] += connection.request(
+                metadata_request(number, ["a"]) if is_metadata else heartbeat_request(number)
+            )
+        for number, is_metadata in numbers:
+            frames[SERVER] += connection.response(
+                metadata_response(number, ["a"]) if is_metadata else heartbeat_response(number)
+            )
+    all_frames = connection.capture.frames
+    one, other = frames[side][late : late + 2]
+    (one_time, one_data), (other_time, other_data) = all_frames[one - 1], all_frames[other - 1]
+    all_frames[one - 1], all_frames[other - 1] = (one_time, other_data), (other_time, one_data)
+    frames[side][late : late + 2] = other, one
+    assert paired_frames(tshark, connection.capture, scratch) == dict(zip(frames[SERVER], frames[CLIENT], strict=True))
+
+
+def test_gap_after_a_single_repeated_id(tshark: Tshark, scratch: Path) -> None:
+    connection = Connection(Capture()).open()
+    expected = {}
+    for index, number in enumerate([0, 0, 1, 2, 3]):
+        (frame,) = connection.request(heartbeat_request(number))
+        if index == 2:
+            connection.skip(SERVER, len(heartbeat_response(number)))
+        else:
+            expected[connection.response(heartbeat_response(number))[0]] = frame
+    assert paired_frames(tshark, connection.capture, scratch) == expected
+
+
+def test_keep_alive_is_no_other_copy(scratch: Path) -> None:
+    connection = opened()
+    start = connection.sent[CLIENT]
+    connection.request(DAMAGED)
+    connection.segment(CLIENT, start + len(DAMAGED) - 1, b"?")
+    connection.segment(CLIENT, start, DAMAGED[:-1])
+    assert [row["kind"] for row in faults(connection.capture.write(scratch / "alive.pcap"))] == ["corrupt-batch"]

@@ -84,7 +84,7 @@ def test_without_a_reading_the_mark_is_where_parsing_failed(tshark: Tshark) -> N
     assert "marks where parsing failed" in finding["observed"]
     assert not re.search("(invalid|wrong) bytes", str(finding))
     (null,) = [expert for expert in Dissection(tshark, path).experts if expert.name == "kafka.unexpected_null"]
-    assert null.message.endswith("does not allow; parsing failed here, but the mistake may be earlier")
+    assert null.message.endswith("does not allow; parsing failed here, but the cause may be earlier")
 
 
 def fetch_v5(partitions: list[bytes]) -> Talk:

@@ -186,7 +186,9 @@ static enum cause explain_request(const struct listener *listener, const struct 
     }
     /* Do not blame SASL for a request to a leader, because a client without SASL could not have found the leader. */
     bool needs_leader = key == KAFKA_API_PRODUCE || key == KAFKA_API_FETCH || key == KAFKA_API_LIST_OFFSETS;
-    if (!needs_leader && request->number <= MAX_FIRST_REQUEST && !listener->is_open &&
+    bool lacks_sasl = has_version_range(listener, key) && !has_version_range(listener, KAFKA_API_SASL_HANDSHAKE);
+    bool may_need_sasl = !listener->is_open && !lacks_sasl && request->partial_response == NULL;
+    if (!needs_leader && request->number <= MAX_FIRST_REQUEST && may_need_sasl &&
         link->connection->response_frame != 0 && kafka_is_first_without_sasl(link->connection, request)) {
         return MISSING_SASL;
     }

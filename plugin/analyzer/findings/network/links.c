@@ -206,7 +206,6 @@ void kafka_observe_other_names(const struct kafka_finding_report *report, struct
     }
 }
 
-/* Adds the links of `other`, which must not be empty. Notes whether they involve other hosts, clients or servers. */
 /* Returns the oldest request that was pending when the broker's side closed the link, or NULL. */
 static const struct kafka_exchange *find_closing_request(const struct kafka_link *link)
 {
@@ -222,6 +221,7 @@ static bool is_same_type(const struct kafka_exchange *one, const struct kafka_ex
     return one != NULL && other != NULL && one->api_key == other->api_key && one->api_version == other->api_version;
 }
 
+/* Adds the links of `other`, which must not be empty. Notes whether they involve other hosts, clients or servers. */
 void kafka_link_tally_merge(struct kafka_link_tally *tally, const struct kafka_link_tally *other)
 {
     const struct kafka_link *link = other->first;

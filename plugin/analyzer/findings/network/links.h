@@ -123,7 +123,8 @@ struct kafka_link_tally {
     const struct kafka_link *first;
     const struct kafka_client *sender; /* the first known one, or NULL */
     const struct kafka_icmp *icmp;     /* the first one about undelivered packets, or NULL */
-    /* A request at which each link was closed, or NULL if they differ. It is a link's first only if all are. */
+    /* A request at which each link was closed, or NULL if they differ. A later request takes precedence over a first
+     * one. */
     const struct kafka_exchange *request;
     bool has_other_hosts;
     bool has_other_clients;

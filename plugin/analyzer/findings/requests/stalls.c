@@ -10,8 +10,8 @@
  * evaluate the waits of JoinGroup and SyncGroup.
  */
 #include "analyzer/findings/detector.h"
-#include "analyzer/findings/requests/unfinished.h"
 #include "analyzer/findings/network/links.h"
+#include "analyzer/findings/requests/unfinished.h"
 #include "analyzer/findings/tally.h"
 #include "history/close.h"
 #include "history/order.h"
@@ -492,7 +492,7 @@ static void add_rejected_response(struct kafka_lru *map, const struct kafka_conn
     }
     /* A client does not give up on a small response because of its size, nor on one that the broker had stopped. */
     struct kafka_unfinished unfinished;
-    bool has_stopped = kafka_find_unfinished(connection, exchange, &unfinished) && unfinished.has_stopped;
+    bool has_stopped = kafka_find_unfinished(connection, false, &unfinished);
     if (has_stopped || exchange->partial_response->length < KAFKA_MIN_SIZE_LIMIT) {
         return;
     }

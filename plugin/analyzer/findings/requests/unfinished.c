@@ -9,61 +9,51 @@
 struct series {
     struct kafka_tally tally;
     struct kafka_sole_topic topic;
-    const struct kafka_exchange *exchange; /* of `longest` */
-    struct kafka_unfinished longest;       /* has the longest silence */
-    bool may_be_lost;                      /* the network may have lost the rest of one */
+    struct kafka_unfinished longest; /* has the longest silence */
+    bool may_be_lost;                /* the network may have lost the rest of one */
     bool has_timed_out;
 };
 
-/* Returns the exchange whose request or response may be unfinished, or NULL. */
-static const struct kafka_exchange *find_candidate(const struct kafka_connection *connection)
+static void add_message(struct kafka_lru *all, const struct kafka_link *link, const struct kafka_client *client,
+                        bool to_broker)
 {
-    const struct kafka_exchange *oldest = kafka_find_oldest_unanswered(connection);
-
-    if (oldest != NULL && oldest->partial_response != NULL) {
-        return oldest;
-    }
-    return kafka_unresolved_violation(connection) == NULL ? kafka_unfinished_request(connection) : NULL;
-}
-
-static void add_link(struct kafka_lru *all, const struct kafka_link *link)
-{
-    const struct kafka_exchange *exchange = link->connection != NULL ? find_candidate(link->connection) : NULL;
+    const struct kafka_connection *connection = link->tcp->connection;
     struct kafka_unfinished unfinished;
 
-    if (exchange == NULL || exchange->identity == NULL || kafka_api_find(exchange->api_key) == NULL) {
+    if (!kafka_find_unfinished(connection, to_broker, &unfinished)) {
         return;
     }
-    if (!kafka_find_unfinished(link->connection, exchange, &unfinished) || !unfinished.has_stopped) {
-        return;
-    }
+    const struct kafka_exchange *exchange = unfinished.exchange;
+    bool may_be_foreign = exchange == NULL && !connection->has_valid_request && unfinished.received <= 0;
     bool is_abandoned = link->closed.frame != 0 && link->closed.by_client;
     bool is_long = unfinished.silence >= KAFKA_MIN_STALL;
-    if (!is_abandoned && !is_long) {
+    /* If the capture ends first, the rest of a request may still be on its way to a capture at the broker. */
+    bool may_be_sending = to_broker && link->closed.frame == 0 && !unfinished.is_unsent;
+    if (may_be_foreign || may_be_sending || (!is_abandoned && !is_long)) {
         return;
     }
-    const struct kafka_client *client = exchange->identity->client;
-    struct kafka_key key = {.is_client = unfinished.is_request};
-    if (unfinished.is_request) {
+    struct kafka_key key = {.is_client = to_broker};
+    if (to_broker) {
         key.client = client;
     } else {
-        key.name = link->connection->broker.known.listener;
+        key.name = connection->broker.known.listener;
     }
     struct series *series = kafka_lru_get(all, &key);
+    struct kafka_evidence *evidence = &series->tally.evidence;
     if (unfinished.silence > series->longest.silence) {
         series->longest = unfinished;
-        series->exchange = exchange;
     }
     series->may_be_lost |= !unfinished.is_unsent;
     series->has_timed_out |= is_abandoned && is_long;
-    kafka_sole_topic_add(&series->topic, exchange->topic);
-    kafka_evidence_add(&series->tally.evidence,
-                       &(struct kafka_frame_time){exchange->request_frame, exchange->request_time});
+    kafka_sole_topic_add(&series->topic, exchange != NULL ? exchange->topic : NULL);
+    if (exchange != NULL) {
+        kafka_evidence_add(evidence, &(struct kafka_frame_time){exchange->request_frame, exchange->request_time});
+    }
     kafka_tally_add(&series->tally,
                     &(struct kafka_occurrence){
-                        .at = unfinished.at, .client = client, .connection = link->connection, .exchange = exchange});
+                        .at = unfinished.at, .client = client, .connection = connection, .exchange = exchange});
     if (link->closed.frame != 0) {
-        kafka_evidence_add(&series->tally.evidence, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
+        kafka_evidence_add(evidence, &(struct kafka_frame_time){link->closed.frame, link->closed.time});
     }
 }
 
@@ -72,22 +62,24 @@ static void report_series(struct kafka_finding_report *report, const struct seri
     const struct kafka_tally *tally = &series->tally;
     const struct kafka_unfinished *longest = &series->longest;
     const struct kafka_key subject = {.topic = kafka_sole_topic_get(&series->topic)};
-    const char *noun = longest->is_request ? "request" : "response";
+    bool is_request = kafka_lru_key(series)->is_client;
+    const char *noun = is_request ? "request" : "response";
     const char *broker = tally->broker != NULL ? kafka_describe_broker(report, tally->broker) : "several brokers";
-    const char *sender = longest->is_request ? kafka_name_client(tally->client) : broker;
+    const char *sender = is_request ? kafka_name_client(tally->client) : broker;
     struct kafka_finding *finding =
         kafka_finding_add(report, KAFKA_FINDING_REQUEST_STALLED, &subject, &tally->evidence, "%s from %s stopped early",
                           kafka_describe_count(report, tally->count, noun), sender);
-    const char *receiver = longest->is_request ? broker : kafka_tally_clients(report, tally);
+    const char *receiver = is_request ? broker : kafka_tally_clients(report, tally);
 
-    kafka_finding_observe(report, finding, "In %s %s %s to %s, %s", tally->count == 1 ? "the" : "one",
-                          kafka_api_find(series->exchange->api_key)->name, noun, receiver,
+    const struct kafka_api *api = longest->exchange != NULL ? kafka_api_find(longest->exchange->api_key) : NULL;
+    const char *message = api != NULL ? wmem_strdup_printf(report->scope, "%s %s", api->name, noun) : noun;
+    kafka_finding_observe(report, finding, "In %s %s to %s, %s", tally->count == 1 ? "the" : "one", message, receiver,
                           kafka_describe_unfinished(report->scope, longest));
     if (longest->is_unsent) {
         kafka_finding_observe(report, finding, "The rest was never sent");
     }
-    kafka_finding_observe(report, finding, "The %s waited for %s", longest->is_request ? "broker" : "client",
-                          kafka_describe_duration(report, longest->silence));
+    kafka_finding_observe(report, finding, "The %s waited for %s, and got no complete %s",
+                          is_request ? "broker" : "client", kafka_describe_duration(report, longest->silence), noun);
     kafka_tally_describe(report, tally, finding);
     finding->address = kafka_broker_of(report->history->model, tally->broker).host;
     finding->delay = longest->silence;
@@ -102,9 +94,17 @@ void kafka_report_unfinished(struct kafka_finding_report *report)
     struct kafka_lru *all = kafka_lru_new_totals(report->scope, sizeof(struct series));
 
     for (const struct kafka_link *link = links.begin; link < links.end; link++) {
-        add_link(all, link);
+        const struct kafka_client *client =
+            link->sender != NULL ? link->sender : report->history->unknown_sender->client;
+        if (link->tcp->connection != NULL && !kafka_link_has_invalid_data(link)) {
+            add_message(all, link, client, true);
+            add_message(all, link, client, false);
+        }
     }
     for (const struct series *each = NULL; (each = kafka_lru_next(all, each)) != NULL;) {
-        report_series(report, each);
+        /* A client that exits may abandon one message after a short pause. */
+        if (each->longest.silence >= KAFKA_MIN_STALL || each->tally.count > 1) {
+            report_series(report, each);
+        }
     }
 }

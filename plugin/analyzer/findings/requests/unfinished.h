@@ -5,7 +5,7 @@
 
 #include "analyzer/findings/detector.h"
 
-/* Adds a finding for each sender whose message stopped for KAFKA_MIN_STALL, or until the client gave up. */
+/* Adds a finding for each sender whose message stopped for KAFKA_MIN_STALL, or repeatedly until the client gave up. */
 void kafka_report_unfinished(struct kafka_finding_report *report);
 
 #endif

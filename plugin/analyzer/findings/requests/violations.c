@@ -33,9 +33,9 @@ static const struct {
     [KAFKA_VIOLATION_UNMATCHED] = {"matched no pending request"},
     [KAFKA_VIOLATION_ACKS_ZERO] = {"answered a request with acks=0", "answered requests with acks=0"},
     [KAFKA_VIOLATION_OUT_OF_ORDER] = {"arrived out of order"},
-    [KAFKA_VIOLATION_SKIPPED] = {"skipped a pending request", "skipped pending requests"},
+    [KAFKA_VIOLATION_SKIPPED] = {"arrived while an earlier request had no response"},
     [KAFKA_VIOLATION_NO_MESSAGE] = {"had no valid length and header"},
-    [KAFKA_VIOLATION_TOKEN] = {"had a SASL token that was not allowed"},
+    [KAFKA_VIOLATION_TOKEN] = {"had a SASL token in the wrong form or place"},
     [INVALID_HEADER] = {"arrived with an invalid batch header", NULL, true},
     [WRONG_FORMAT] = {"arrived with a record format or codec that the API version does not allow", NULL, true},
     [REJECTED] = {"had records that the broker rejected", NULL, true},
@@ -225,12 +225,6 @@ static void await_rejection(const struct state *state, const struct kafka_decode
     if (input->rejection == NULL) {
         *input = make_input(request, partition, rejection, REJECTED);
     }
-}
-
-static void on_set(void *context, const struct kafka_decoded *message, const struct kafka_record_set *set)
-{
-    await_rejection(context, message, set->partition,
-                    kafka_rejection_of_set(set->request, kafka_declared_remaining(&set->records)));
 }
 
 /*
@@ -431,7 +425,6 @@ static void report_findings(const void *context, struct kafka_finding_report *re
 const struct kafka_detector kafka_violations_detector = {
     .create = create,
     .on_event = on_event,
-    .on_set = on_set,
     .on_entry_end = on_entry_end,
     .on_error = on_error,
     .report = report_findings,

@@ -494,6 +494,10 @@ static void warn(struct kafka_table_run *run, const struct kafka_history *histor
     KAFKA_WARN(&run->warnings, "late-names",
                "{count} topic name{|s} arrived too late to apply to all messages, so findings may be missing",
                "add the names to the kafka.topic_ids preference", .count = late_names, .unit = "topics");
+    KAFKA_WARN(&run->warnings, "conflicting-segments",
+               "{count} connection{|s} had different copies of a TCP segment, so no sender is blamed there",
+               "check the network for damaged packets", .count = kafka_coverage_counts(KAFKA_SINCE_RESET).conflicts,
+               .unit = "connections");
     KAFKA_WARN(&run->warnings, "detector-limits",
                "{count} item{|s} exceeded the detectors' limits, so findings may be missing",
                "split the capture by host", .count = state->untracked, .unit = "items");
