@@ -5,7 +5,6 @@
 #include "wire/header.h"
 #include "wire/secret.h"
 #include "history/authentications.h"
-#include "history/pending.h"
 #include "net/copies.h"
 #include "containers/list.h"
 #include "model/clients.h"
@@ -227,6 +226,24 @@ bool kafka_has_known_version(const struct kafka_exchange *exchange)
     return api != NULL && kafka_versions_has(api->request->versions, exchange->api_version);
 }
 
+/* Puts a request in flight, and removes those with the same ID whose responses are missing (pairing/pending.h). */
+static void add_in_flight(struct kafka_connection *connection, struct kafka_exchange *request)
+{
+    struct kafka_exchange *head = kafka_connection_peek(connection, request->correlation_id);
+    const struct kafka_exchange *previous = request->earlier;
+    /* In a capture that starts late, an ID may also repeat that of a request before the start. */
+    bool has_restarted =
+        connection->lacks_handshake && previous != NULL && previous->correlation_id > request->correlation_id;
+    bool repeats_previous = previous != NULL && previous->correlation_id == request->correlation_id;
+
+    connection->repeats_ids |= head != NULL || repeats_previous || has_restarted;
+    while (head != NULL && head->number <= connection->last_lost) {
+        kafka_in_flight_remove(&connection->in_flight, head);
+        head = kafka_connection_peek(connection, request->correlation_id);
+    }
+    kafka_in_flight_add(&connection->in_flight, connection->scope, request);
+}
+
 struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *connection,
                                                     const struct kafka_frame_time *now,
                                                     const struct kafka_cursor *cursor)
@@ -268,7 +285,7 @@ struct kafka_exchange *kafka_connection_add_request(struct kafka_connection *con
     }
     exchange->number = ++connection->request_count;
     exchange->in_flight_after_request = connection->request_count - connection->last_answered;
-    kafka_pending_add(connection, exchange);
+    add_in_flight(connection, exchange);
     return exchange;
 }
 
@@ -366,20 +383,6 @@ bool kafka_connection_awaits_response(const struct kafka_connection *connection)
     return !kafka_in_flight_is_empty(&connection->in_flight);
 }
 
-void kafka_connection_begin_response(struct kafka_connection *connection, const struct kafka_frame_time *now,
-                                     uint32_t sequence, const struct kafka_cursor *cursor)
-{
-    struct kafka_exchange *exchange = kafka_pending_match(connection, sequence, cursor);
-
-    if (exchange != NULL && exchange->response_frame == 0) {
-        struct kafka_partial_response *partial = wmem_new(connection->scope, struct kafka_partial_response);
-        *partial = (struct kafka_partial_response){sequence, (uint32_t)(cursor->limit - cursor->offset), now->time};
-        exchange->response_frame = now->frame;
-        exchange->partial_response = partial;
-        connection->receiving = exchange;
-    }
-}
-
 /* Returns whether uncaptured requests may be queued ahead of this one: no response has been seen since the loss. */
 static bool may_follow_lost_requests(const struct kafka_connection *connection, const struct kafka_exchange *exchange)
 {
@@ -413,18 +416,6 @@ void kafka_connection_add_response(struct kafka_connection *connection, uint32_t
         connection->response_floor = broker_segment_end(connection);
     }
     exchange->in_flight_after_response = connection->request_count - connection->last_answered;
-}
-
-struct kafka_exchange *kafka_connection_match_response(struct kafka_connection *connection, uint32_t frame,
-                                                       uint32_t sequence, const struct kafka_cursor *cursor)
-{
-    struct kafka_exchange *head = kafka_pending_match(connection, sequence, cursor);
-
-    connection->response_floor = MAX(connection->response_floor, broker_segment_end(connection));
-    if (head != NULL) {
-        kafka_connection_add_response(connection, frame, head);
-    }
-    return head;
 }
 
 /* Compares positions in the byte streams, since packets may be captured in any order. */

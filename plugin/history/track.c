@@ -21,7 +21,7 @@
 #include "history/group/rebalances.h"
 #include "history/cluster/metadata.h"
 #include "history/inference.h"
-#include "history/order.h"
+#include "history/pairing/order.h"
 #include "history/produce/acks.h"
 #include "history/produce/outcome.h"
 #include "history/produce/producers.h"

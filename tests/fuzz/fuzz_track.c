@@ -387,10 +387,10 @@ static struct kafka_exchange *pair(const struct kafka_received_pdu *message, boo
     }
     if (is_split) {
         const struct kafka_frame_time start = {now->frame - 1, message->arrival.first};
-        kafka_connection_begin_response(connection, &start, &at);
+        kafka_pending_begin_response(connection, &start, &at);
     }
     return kafka_read_int32(&at, &correlation_id) == KAFKA_OK
-               ? kafka_connection_match_response(connection, now->frame, correlation_id)
+               ? kafka_pending_match_response(connection, now->frame, correlation_id)
                : NULL;
 }
 

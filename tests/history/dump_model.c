@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "history/pairing/pending.h"
 #include "history/track.h"
 #include "model/partitions.h"
 #include "model/progress.h"
@@ -137,7 +138,7 @@ static void track(struct kafka_history *history, struct kafka_connection *connec
     };
 
     received.pdu->exchange = is_request ? kafka_connection_add_request(connection, &now, &received.bytes)
-                                        : kafka_connection_match_response(connection, now.frame, 0, &received.bytes);
+                                        : kafka_pending_match_response(connection, now.frame, 0, &received.bytes);
     (void)kafka_track(history, history->scope, &received);
 }
 

@@ -4,7 +4,7 @@
 #include "view/analysis/unanswered.h"
 
 #include "history/close.h"
-#include "history/unfinished.h"
+#include "history/violations/unfinished.h"
 #include "view/generated.h"
 #include "view/item/expert.h"
 #include "view/item/fields.h"

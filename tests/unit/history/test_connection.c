@@ -3,6 +3,7 @@
 #include "fixture.h"
 
 #include "history/connection.h"
+#include "history/pairing/pending.h"
 
 #define PRODUCE  0
 #define METADATA 3
@@ -32,7 +33,7 @@ static struct kafka_exchange *receive_response(struct kafka_connection *connecti
 
     put32(&header, id);
     const struct kafka_cursor cursor = {.data = header.data, .limit = header.size, .captured = header.size};
-    return kafka_connection_match_response(connection, frame, 0, &cursor);
+    return kafka_pending_match_response(connection, frame, 0, &cursor);
 }
 
 static void test_request_response_matching(void **state)

@@ -2,6 +2,7 @@
 /* Tests kafka_track(): the state that the first pass attaches to each exchange of a connection. */
 #include "fixture.h"
 
+#include "history/pairing/pending.h"
 #include "history/track.h"
 #include "history/fetch/response.h"
 #include "containers/list.h"
@@ -72,7 +73,7 @@ static void receive_response(struct fixture *fixture, struct kafka_exchange *exc
     put32(&frame, exchange->correlation_id);
     put_bytes(&frame, body->data, body->size);
     const struct kafka_cursor cursor = {frame.data, KAFKA_LENGTH_SIZE, frame.size, frame.size};
-    assert_ptr_equal(kafka_connection_match_response(fixture->connection, ++fixture->frame, 0, &cursor), exchange);
+    assert_ptr_equal(kafka_pending_match_response(fixture->connection, ++fixture->frame, 0, &cursor), exchange);
     track(fixture, exchange, false, &frame);
 }
 

@@ -160,7 +160,8 @@ def test_only_a_matching_error_is_explained(scratch: Path, passes: tuple[str, ..
         (Case("", Batch()), INVALID_RECORD),
     ]
     rows = table_with_warnings(write(scratch / "errors.pcap", exchanges), "findings,merge=no", passes)[0]
-    found = {row["topic"]: row["cause"] for row in rows if row["kind"] == "persistent-error"}
+    found = {row["topic"]: row["cause"] for row in rows if row["kind"] in ("persistent-error", "protocol-violation")}
+    assert [row["topic"] for row in rows if row["kind"] == "protocol-violation"] == [topic(0)]
     assert found[topic(0)] == "The records are invalid: the base offset must be 0."
     assert found[topic(1)] == "The records are corrupt: the record count does not match the records."
     assert "The records are" not in found[topic(2)] + found[topic(3)]

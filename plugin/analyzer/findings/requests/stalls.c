@@ -14,8 +14,8 @@
 #include "analyzer/findings/requests/unfinished.h"
 #include "analyzer/findings/tally.h"
 #include "history/close.h"
-#include "history/order.h"
-#include "history/unfinished.h"
+#include "history/pairing/order.h"
+#include "history/violations/unfinished.h"
 #include "net/track/drops.h"
 #include "net/track/sources.h"
 

@@ -3,7 +3,7 @@
 
 #include "analyzer/findings/network/links.h"
 #include "analyzer/findings/tally.h"
-#include "history/unfinished.h"
+#include "history/violations/unfinished.h"
 
 /* The unfinished messages of one sender. */
 struct series {

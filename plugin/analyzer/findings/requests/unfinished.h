@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* request-stalled: a client or broker stops in the middle of a message (history/unfinished.h). */
+/* request-stalled: a client or broker stops in the middle of a message (history/violations/unfinished.h). */
 #ifndef KAFKA_ANALYZER_FINDINGS_REQUESTS_UNFINISHED_H
 #define KAFKA_ANALYZER_FINDINGS_REQUESTS_UNFINISHED_H
 

@@ -6,7 +6,7 @@
  */
 #include "analyzer/findings/detector.h"
 #include "analyzer/findings/waste/streak.h"
-#include "history/order.h"
+#include "history/pairing/order.h"
 
 /* A request this soon after the previous event had its record ready. */
 #define IMMEDIATE (2 * KAFKA_MILLISECOND)

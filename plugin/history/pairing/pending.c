@@ -4,7 +4,7 @@
  * belong to at least one other response. There are more if the client acknowledged some of those bytes with a request,
  * if they are a multiple of this response's size, or if the response only fits a later request.
  */
-#include "history/pending.h"
+#include "history/pairing/pending.h"
 
 #include "net/connections.h"
 
@@ -24,23 +24,6 @@ static int32_t distance(uint32_t from, uint32_t to)
 static bool is_lost(const struct kafka_connection *connection, const struct kafka_exchange *request)
 {
     return request != NULL && request->number <= connection->last_lost;
-}
-
-void kafka_pending_add(struct kafka_connection *connection, struct kafka_exchange *request)
-{
-    struct kafka_exchange *head = kafka_connection_peek(connection, request->correlation_id);
-    const struct kafka_exchange *previous = request->earlier;
-    /* In a capture that starts late, an ID may also repeat that of a request before the start. */
-    bool has_restarted =
-        connection->lacks_handshake && previous != NULL && previous->correlation_id > request->correlation_id;
-    bool repeats_previous = previous != NULL && previous->correlation_id == request->correlation_id;
-
-    connection->repeats_ids |= head != NULL || repeats_previous || has_restarted;
-    while (is_lost(connection, head)) {
-        kafka_in_flight_remove(&connection->in_flight, head);
-        head = kafka_connection_peek(connection, request->correlation_id);
-    }
-    kafka_in_flight_add(&connection->in_flight, connection->scope, request);
 }
 
 void kafka_pending_track_end(struct kafka_connection *connection, uint32_t sequence)
@@ -211,7 +194,8 @@ static bool answers_lost_request(const struct kafka_connection *connection, cons
     return connection->repeats_ids && !connection->is_intact && follows_gap && !fits(request, response);
 }
 
-struct kafka_exchange *kafka_pending_match(struct kafka_connection *connection, uint32_t sequence,
+/* Returns the request for a response, or NULL. Also records whose responses are in a gap before it. */
+static struct kafka_exchange *find_request(struct kafka_connection *connection, uint32_t sequence,
                                            const struct kafka_cursor *response)
 {
     int32_t id;
@@ -225,7 +209,8 @@ struct kafka_exchange *kafka_pending_match(struct kafka_connection *connection, 
     }
     if (!connection->has_response_end) {
         const struct kafka_tcp_flow *broker = kafka_tcp_peer(connection->tcp->client);
-        kafka_pending_track_end(connection, broker->syn.frame != 0 ? broker->origin : sequence);
+        bool starts_with_response = broker->syn.frame != 0 && !broker->has_preamble;
+        kafka_pending_track_end(connection, starts_with_response ? broker->origin : sequence);
     }
     int32_t gap = distance(connection->response_end, sequence);
     if (gap < 0) {
@@ -240,4 +225,33 @@ struct kafka_exchange *kafka_pending_match(struct kafka_connection *connection, 
         return is_only_candidate && !precedes_lost_request(connection, head) ? head : NULL;
     }
     return answers_lost_request(connection, request, response) ? NULL : request;
+}
+
+void kafka_pending_begin_response(struct kafka_connection *connection, const struct kafka_frame_time *now,
+                                  uint32_t sequence, const struct kafka_cursor *cursor)
+{
+    struct kafka_exchange *exchange = find_request(connection, sequence, cursor);
+
+    if (exchange != NULL && exchange->response_frame == 0) {
+        struct kafka_partial_response *partial = wmem_new(connection->scope, struct kafka_partial_response);
+        *partial = (struct kafka_partial_response){sequence, (uint32_t)(cursor->limit - cursor->offset), now->time};
+        exchange->response_frame = now->frame;
+        exchange->partial_response = partial;
+        connection->receiving = exchange;
+    }
+}
+
+struct kafka_exchange *kafka_pending_match_response(struct kafka_connection *connection, uint32_t frame,
+                                                    uint32_t sequence, const struct kafka_cursor *cursor)
+{
+    struct kafka_exchange *head = find_request(connection, sequence, cursor);
+
+    if (connection->tcp != NULL) {
+        const struct kafka_tcp_flow *broker = kafka_tcp_peer(connection->tcp->client);
+        connection->response_floor = MAX(connection->response_floor, broker->segment_end);
+    }
+    if (head != NULL) {
+        kafka_connection_add_response(connection, frame, head);
+    }
+    return head;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/unfinished.h"
+#include "history/violations/unfinished.h"
 
 #include <inttypes.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Handles messages that were captured in another order than they were sent in. First pass only. */
-#ifndef KAFKA_HISTORY_ORDER_H
-#define KAFKA_HISTORY_ORDER_H
+#ifndef KAFKA_HISTORY_PAIRING_ORDER_H
+#define KAFKA_HISTORY_PAIRING_ORDER_H
 
 #include "history/connection.h"
 #include "history/history.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "history/order.h"
+#include "history/pairing/order.h"
 
 #include "containers/hash.h"
 #include "history/coverage.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Messages that stop early although the capture has lost nothing. Their sender stalled, or their length is wrong. */
-#ifndef KAFKA_HISTORY_UNFINISHED_H
-#define KAFKA_HISTORY_UNFINISHED_H
+#ifndef KAFKA_HISTORY_VIOLATIONS_UNFINISHED_H
+#define KAFKA_HISTORY_VIOLATIONS_UNFINISHED_H
 
 #include "history/connection.h"
 
