@@ -107,7 +107,7 @@ static const struct kafka_exchange *find_other_request(const struct kafka_decode
 
     for (size_t i = 0; i < G_N_ELEMENTS(others); i++) {
         const struct kafka_exchange *other = others[i];
-        if (!kafka_has_known_version(other) || other->api_key == exchange->api_key) {
+        if (other == NULL || !kafka_has_known_version(other) || other->api_key == exchange->api_key) {
             continue;
         }
         /* After an earlier violation, the response that it has may be its predecessor's. */
