@@ -83,10 +83,13 @@ static bool speaks_kafka(const struct kafka_connection *connection, bool to_brok
     return connection->has_valid_request && (to_broker || connection->has_valid_response);
 }
 
-/* Returns the request before that of `exchange` that expects a response, or NULL. */
+/*
+ * Returns the request whose response must directly precede that of `exchange`, or NULL. A request with acks=0 has none,
+ * which also keeps the time for a long series of them linear.
+ */
 static const struct kafka_exchange *find_previous(const struct kafka_exchange *exchange)
 {
-    const struct kafka_exchange *previous = exchange->earlier;
+    const struct kafka_exchange *previous = exchange->expects_response ? exchange->earlier : NULL;
 
     while (previous != NULL && !previous->expects_response) {
         previous = previous->earlier;
@@ -112,8 +115,8 @@ static const struct kafka_exchange *find_other_request(const struct kafka_decode
         }
         /* After an earlier violation, the response that it has may be its predecessor's. */
         bool may_be_pending = other->response_frame == 0 || kafka_has_violations(response->connection);
-        if (may_be_pending && kafka_fit_response_strict(bytes, kafka_api_find(other->api_key), other->api_version) ==
-                                  KAFKA_FIT_COMPLETE) {
+        const struct kafka_api *api = kafka_api_find(other->api_key);
+        if (may_be_pending && kafka_fit_response_strict(bytes, api, other->api_version) == KAFKA_FIT_COMPLETE) {
             return other;
         }
     }
