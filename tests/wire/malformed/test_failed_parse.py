@@ -22,7 +22,7 @@ from tests.common.records import sample_batch
 from tests.common.tables import pick, table_with_warnings
 from tests.common.tshark import Tshark
 
-TRAILING = "5 trailing bytes after the last field; parsing failed here, but the mistake may be earlier"
+TRAILING = "5 trailing bytes after the last field; parsing failed here, but the cause may be earlier"
 
 
 def with_trailing_bytes(pdu: bytes) -> bytes:
