@@ -344,6 +344,10 @@ static bool check_skipped(const struct kafka_decoded *message, struct diagnosis 
     if (skipped == NULL || skipped->is_invalid || kafka_api_find(skipped->api_key) == NULL) {
         return false;
     }
+    /* A response without a request may be the missing one. Over TLS, it may be decrypted before its request. */
+    if (message->connection->unmatched != NULL) {
+        return false;
+    }
     /* An invalid response since then may have been meant for that request. */
     const struct kafka_violations *violations = message->connection->violations;
     const struct kafka_violation *latest = violations != NULL ? violations->unresolved : NULL;

@@ -266,7 +266,7 @@ void kafka_unanswered_register(int proto)
           "Response not captured: later responses or TCP sequence numbers show that it was sent", EXPFILL}},
         {&ei_passed_over,
          {"kafka.no_response.passed_over", PI_RESPONSE_CODE, PI_WARN,
-          "No response, although a later request was answered", EXPFILL}},
+          "No matching response, although a later request was answered", EXPFILL}},
         {&ei_not_decrypted,
          {"kafka.no_response.not_decrypted", PI_RESPONSE_CODE, PI_NOTE,
           "Response not decrypted: the broker sent TLS data that could not be read", EXPFILL}},

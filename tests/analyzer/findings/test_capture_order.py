@@ -26,6 +26,7 @@ QUICK = {
     "drills/sasl-missing",
     "drills/tls-lossy-link",
     "drills/writes-behind-long-polls",
+    "names/killed-by-server-name",
     "staged/commit-per-record",
     "staged/healthy-seeks",
 }
