@@ -15,6 +15,7 @@
 #include "payload/store/store.h"
 #include "history/forwarded.h"
 #include "history/group/groups.h"
+#include "history/pairing/pending.h"
 #include "history/track.h"
 #include "containers/list.h"
 #include "history/group/members.h"
@@ -373,7 +374,6 @@ static struct kafka_exchange *pair(const struct kafka_received_pdu *message, boo
     struct kafka_connection *connection = message->connection;
     const struct kafka_frame_time *now = &message->arrival.last;
     struct kafka_cursor at = message->bytes;
-    int32_t correlation_id;
 
     if (message->to_broker) {
         struct kafka_cursor prefix = at;
@@ -387,11 +387,9 @@ static struct kafka_exchange *pair(const struct kafka_received_pdu *message, boo
     }
     if (is_split) {
         const struct kafka_frame_time start = {now->frame - 1, message->arrival.first};
-        kafka_pending_begin_response(connection, &start, &at);
+        kafka_pending_begin_response(connection, &start, 0, &at);
     }
-    return kafka_read_int32(&at, &correlation_id) == KAFKA_OK
-               ? kafka_pending_match_response(connection, now->frame, correlation_id)
-               : NULL;
+    return kafka_pending_match_response(connection, now->frame, 0, &at);
 }
 
 /* Appends a length placeholder and the request or response header for the given API version. */
